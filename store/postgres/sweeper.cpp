@@ -16,7 +16,7 @@ using clock = std::chrono::steady_clock;
 constexpr std::int64_t step_budget = 2000;
 // Steps grow with the backlog, because compaction looks up each key only once per step.
 constexpr std::int64_t step_budget_max = 32000;
-constexpr std::int64_t task_cost = 30; // What streamld.sweep() charges for each stream.
+constexpr std::int64_t task_cost = 8; // What streamld.sweep() charges for each stream.
 // A pause lasts this many times as long as the step before it, which may have waited for the disk.
 constexpr int pause_factor = 2;
 constexpr std::chrono::milliseconds sweep_pause_max{100};
@@ -77,15 +77,14 @@ boost::asio::awaitable<bool> sweeper::take_step() {
     }
 
     // A full round also finds the tasks that had to wait or were committed late. It runs only once
-    // per
-    // interval, because it passes all the finished tasks that an open snapshot retains.
+    // per interval, because it passes all the finished tasks that an open snapshot retains.
     if (is_round_over_ && clock::now() >= next_full_round_) {
         next_task_.reset();
         next_full_round_ = clock::now() + sweep_interval;
     }
     query sweep("SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)");
     const auto budget = std::clamp(backlog_ / 16, step_budget, step_budget_max);
-    sweep.integer_or_null(next_task_).integer(budget);
+    sweep.integer_or_null(next_task_).integer(budget).allow_prepare();
     const result swept = co_await write_locally(*db, std::move(sweep), until);
     if (!swept.is_null(0, 0)) next_task_ = swept.integer(0, 0) + 1;
     if (swept.boolean(0, 1) && !unfinished_task_) unfinished_task_ = swept.integer(0, 0);

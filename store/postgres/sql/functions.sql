@@ -17,5 +17,5 @@
 
 -- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
 -- logical replication can copy the rows without the functions.
-COMMENT ON TABLE streamld.meta IS 'revision 2';
--- Checksum of this revision: 0
+COMMENT ON TABLE streamld.meta IS 'revision 3';
+-- Checksum of this revision: 8babdafa11f8

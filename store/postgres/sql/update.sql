@@ -19,6 +19,9 @@ BEGIN
     IF stored < 2 THEN
 \ir updates/002_always_fire_triggers.sql
     END IF;
+    IF stored < 3 THEN
+\ir updates/003_sweep_sets.sql
+    END IF;
 
     old_functions := ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace);
     EXECUTE $functions$

@@ -1,5 +1,6 @@
--- The sweeper deletes rows that no reader can see. Each function below resumes after `done`, and spends part of `budget`:
--- a row costs 1, and so do 512 bytes of payload. If it leaves a positive budget, it has finished.
+-- The sweeper deletes rows that no reader can see. Each part of a stream's sweep has a function that lists these rows in
+-- order, with the mark after which the part resumes. The planner inlines these functions, so one statement sweeps many
+-- streams, and reads no more rows than its budget has units. A row costs 1, and so do 512 bytes of payload.
 
 CREATE OR REPLACE FUNCTION streamld.queue_sweep()
 RETURNS trigger
@@ -11,125 +12,174 @@ BEGIN
 END
 $$;
 
--- Deletes the events up to p_through. With p_keep_latest it keeps the newest one of each key. At most one event per key
--- then remains up to `done`, so each key in a batch supersedes at most one event before the batch.
-CREATE OR REPLACE FUNCTION streamld.sweep_events(
-    p_id bigint, p_through bigint, p_keep_latest boolean, INOUT done bigint, INOUT budget bigint
-)
+CREATE OR REPLACE FUNCTION streamld.sweep_events(p_id bigint, p_after bigint, p_through bigint)
+RETURNS TABLE (mark bigint, id tid, cost int, key text)
+LANGUAGE sql STABLE
+AS $$
+    SELECT sequence, ctid, 1 + pg_column_size(payload) / 512, key
+    FROM streamld.event
+    WHERE p_after < p_through AND stream_id = p_id AND sequence > p_after AND sequence <= p_through
+    ORDER BY sequence
+$$;
+
+CREATE OR REPLACE FUNCTION streamld.sweep_tombstones(p_id bigint, p_after bigint, p_through bigint)
+RETURNS TABLE (mark bigint, id tid)
+LANGUAGE sql STABLE
+AS $$
+    SELECT sequence, ctid
+    FROM streamld.event
+    WHERE p_after < p_through AND stream_id = p_id AND sequence > p_after AND sequence <= p_through
+        AND content_type = 'application/vnd.streamld.tombstone+json'
+    ORDER BY sequence
+$$;
+
+-- Lists the entries below the horizon, except for the newest deletion of a name. The recursion stops at the first entry
+-- that stays, whereas a filter would read all the later ones.
+CREATE OR REPLACE FUNCTION streamld.sweep_journal(p_id bigint, p_after bigint, p_horizon bigint)
+RETURNS TABLE (mark bigint, id tid)
+LANGUAGE sql STABLE
+AS $$
+    WITH RECURSIVE walk (mark, id) AS (
+        SELECT p_after, NULL::tid
+        UNION ALL
+        SELECT j.position, j.ctid
+        FROM walk
+        CROSS JOIN LATERAL (
+            SELECT ctid, *
+            FROM streamld.journal
+            WHERE stream_id = ANY (ARRAY[p_id]) AND position > walk.mark
+            ORDER BY stream_id, position
+            LIMIT 1
+        ) AS j
+        WHERE j.through < p_horizon
+            AND (j.kind <> 2 OR (SELECT true FROM streamld.deleted_stream WHERE stream_id = p_id LIMIT 1) IS NULL)
+    )
+    SELECT * FROM walk WHERE id IS NOT NULL
+$$;
+
+-- Lists the idempotency keys of trimmed events up to the first one that is not yet p_age seconds old. That one has a time
+-- for another visit, an hour after it expires.
+CREATE OR REPLACE FUNCTION streamld.sweep_idempotency_keys(p_id bigint, p_after bigint, p_horizon bigint, p_age bigint)
+RETURNS TABLE (mark bigint, id tid, revisit_at bigint)
+LANGUAGE sql STABLE
+AS $$
+    WITH RECURSIVE walk (mark, id, revisit_at) AS (
+        SELECT p_after, NULL::tid, NULL::bigint
+        UNION ALL
+        SELECT k.*
+        FROM walk
+        CROSS JOIN LATERAL (
+            SELECT last, ctid, CASE WHEN created_at + p_age + 1 > date_part('epoch', now()) THEN created_at + p_age + 3600 END
+            FROM streamld.idempotency
+            WHERE stream_id = p_id AND last > walk.mark AND last <= p_horizon
+            ORDER BY last
+            LIMIT 1
+        ) AS k
+        WHERE walk.revisit_at IS NULL
+    )
+    SELECT * FROM walk WHERE id IS NOT NULL
+$$;
+
+-- Lists all parts, followed by an end. The tombstones follow the compaction, because deleting one before the older events
+-- of its key would make one of those visible again.
+CREATE OR REPLACE FUNCTION streamld.sweep_stream(p_id bigint, p_is_deleted boolean)
+RETURNS TABLE (part text, mark bigint, id tid, cost int, key text)
+LANGUAGE sql STABLE
+AS $$
+    SELECT item.*
+    FROM (
+        SELECT 9007199254740992, 9007199254740992, 0 WHERE p_is_deleted
+        UNION ALL
+        (SELECT floor, horizon, purged_through FROM streamld.stream_head WHERE stream_id = p_id ORDER BY generation DESC LIMIT 1)
+        LIMIT 1
+    ) AS h (floor, horizon, purged_through)
+    LEFT JOIN LATERAL (SELECT * FROM streamld.sweep_progress WHERE stream_id = p_id LIMIT 1) AS p ON true
+    CROSS JOIN LATERAL (
+        SELECT 'trim', *
+        FROM streamld.sweep_events(p_id, coalesce(p.deleted_through, 0), h.floor)
+        UNION ALL
+        SELECT 'compaction', *
+        FROM streamld.sweep_events(p_id, greatest(p.compacted_through, h.floor), h.horizon)
+        UNION ALL
+        SELECT 'purge', *, 1, NULL
+        FROM streamld.sweep_tombstones(p_id, greatest(p.tombstones_through, h.floor), h.purged_through)
+        UNION ALL
+        SELECT 'journal', *, 1, NULL
+        FROM streamld.sweep_journal(p_id, coalesce(p.journal_position, 0), h.horizon)
+        UNION ALL
+        SELECT CASE WHEN revisit_at IS NULL THEN 'idempotency' ELSE 'revisit' END, coalesce(revisit_at, mark), id,
+            (revisit_at IS NULL)::int, NULL
+        FROM streamld.sweep_idempotency_keys(
+            p_id, coalesce(p.idempotency_through, 0), h.horizon, CASE WHEN NOT p_is_deleted THEN 86400 END)
+        OFFSET 0
+    ) AS item
+    UNION ALL
+    SELECT 'end', NULL, NULL, 8, NULL
+    OFFSET 0
+$$;
+
+-- Sweeps distinct streams in order until the budget is spent. `finished` is the number of those that are done.
+CREATE OR REPLACE FUNCTION streamld.sweep_streams(p_ids bigint[], p_deleted boolean[], p_budget bigint, OUT finished int)
 LANGUAGE plpgsql
 AS $$
 BEGIN
-    IF budget <= 0 OR done >= p_through THEN
-        RETURN;
-    END IF;
-    WITH batch AS (
+    WITH item AS (
         SELECT *
         FROM (
-            SELECT *, sum(cost) OVER (ORDER BY sequence) AS total
-            FROM (
-                SELECT ctid, sequence, key, 1 + pg_column_size(payload) / 512 AS cost
-                FROM streamld.event
-                WHERE stream_id = p_id AND sequence > done AND sequence <= p_through
-                ORDER BY sequence
-                LIMIT budget
-            ) AS e
-        ) AS e
-        WHERE total - cost < budget
-    ), kept AS (
-        SELECT key, max(sequence) AS sequence
-        FROM batch
-        WHERE p_keep_latest AND key IS NOT NULL
-        GROUP BY key
-    ), deleted AS (
+            SELECT *, sum(cost) OVER (ROWS UNBOUNDED PRECEDING) - cost AS spent
+            FROM unnest(p_ids, p_deleted) AS u (stream_id, is_deleted)
+            CROSS JOIN streamld.sweep_stream(u.stream_id, u.is_deleted)
+            LIMIT p_budget + 1
+        ) AS listed
+        WHERE spent < p_budget
+    ), compacted AS (
+        SELECT stream_id, key, min(mark) AS first, array_agg(id ORDER BY mark DESC) AS ids
+        FROM item
+        WHERE part = 'compaction' AND key IS NOT NULL
+        GROUP BY stream_id, key
+    ), deleted_events AS (
+        -- Compaction keeps the newest event of each key, so at most one precedes those of this step.
         DELETE FROM streamld.event
         WHERE ctid = ANY (ARRAY(
-            SELECT ctid FROM batch WHERE sequence NOT IN (SELECT sequence FROM kept)
+            SELECT id FROM item WHERE part IN ('trim', 'purge') OR part = 'compaction' AND key IS NULL
             UNION ALL
-            SELECT (
+            SELECT unnest(ids[2:] || (
                 SELECT ctid
                 FROM streamld.event
-                WHERE stream_id = p_id AND key >= kept.key AND (key, sequence) <= (kept.key, done)
+                WHERE stream_id = c.stream_id AND key >= c.key AND (key, sequence) < (c.key, c.first)
                 ORDER BY key DESC, sequence DESC
-                LIMIT 1)
-            FROM kept))
+                LIMIT 1))
+            FROM compacted AS c))
+    ), deleted_entries AS (
+        DELETE FROM streamld.journal WHERE ctid = ANY (ARRAY(SELECT id FROM item WHERE part = 'journal'))
+    ), deleted_keys AS (
+        DELETE FROM streamld.idempotency WHERE ctid = ANY (ARRAY(SELECT id FROM item WHERE part = 'idempotency'))
+    ), saved AS (
+        INSERT INTO streamld.sweep_progress AS p (
+            stream_id, deleted_through, compacted_through, tombstones_through, journal_position, idempotency_through, revisit_at
+        )
+        SELECT stream_id,
+            max(CASE part WHEN 'trim' THEN mark ELSE 0 END),
+            max(CASE part WHEN 'compaction' THEN mark ELSE 0 END),
+            max(CASE part WHEN 'purge' THEN mark ELSE 0 END),
+            max(CASE part WHEN 'journal' THEN mark ELSE 0 END),
+            max(CASE part WHEN 'idempotency' THEN mark ELSE 0 END),
+            max(CASE part WHEN 'revisit' THEN mark END)
+        FROM item
+        WHERE part <> 'end'
+        GROUP BY stream_id
+        ON CONFLICT (stream_id) DO UPDATE
+        SET deleted_through = greatest(p.deleted_through, excluded.deleted_through),
+            compacted_through = greatest(p.compacted_through, excluded.compacted_through),
+            tombstones_through = greatest(p.tombstones_through, excluded.tombstones_through),
+            journal_position = greatest(p.journal_position, excluded.journal_position),
+            idempotency_through = greatest(p.idempotency_through, excluded.idempotency_through),
+            revisit_at = excluded.revisit_at
     )
-    SELECT coalesce(max(sequence), done), budget - coalesce(max(total), 0)
-    INTO done, budget
-    FROM batch;
-END
-$$;
-
-CREATE OR REPLACE FUNCTION streamld.sweep_tombstones(p_id bigint, p_through bigint, INOUT done bigint, INOUT budget bigint)
-LANGUAGE plpgsql
-AS $$
-BEGIN
-    WITH deleted AS (
-        DELETE FROM streamld.event
-        WHERE ctid = ANY (ARRAY(
-            SELECT ctid
-            FROM streamld.event
-            WHERE stream_id = p_id AND content_type = 'application/vnd.streamld.tombstone+json'
-                AND sequence > done AND sequence <= p_through
-            ORDER BY sequence
-            LIMIT greatest(budget, 0)))
-        RETURNING sequence
-    )
-    SELECT coalesce(max(sequence), done), budget - count(*)
-    INTO done, budget
-    FROM deleted;
-END
-$$;
-
--- Deletes the entries below the horizon, except for the newest deletion of a name.
-CREATE OR REPLACE FUNCTION streamld.sweep_journal(p_id bigint, p_horizon bigint, INOUT done bigint, INOUT budget bigint)
-LANGUAGE plpgsql
-AS $$
-DECLARE
-    entry record;
-    obsolete tid[];
-BEGIN
-    FOR entry IN
-        SELECT ctid, position, through < p_horizon
-            AND (kind <> 2 OR NOT EXISTS (SELECT 1 FROM streamld.deleted_stream WHERE stream_id = p_id)) AS is_obsolete
-        FROM streamld.journal
-        WHERE stream_id = ANY (ARRAY[p_id]) AND position > done
-        ORDER BY stream_id, position
-    LOOP
-        EXIT WHEN budget <= 0 OR NOT entry.is_obsolete;
-        obsolete := obsolete || entry.ctid;
-        done := entry.position;
-        budget := budget - 1;
-    END LOOP;
-    DELETE FROM streamld.journal WHERE ctid = ANY (obsolete);
-END
-$$;
-
--- Deletes the idempotency keys of trimmed events once they are p_age seconds old. If it stops at a younger key, it
--- schedules another visit an hour after that key expires.
-CREATE OR REPLACE FUNCTION streamld.sweep_idempotency_keys(
-    p_id bigint, p_horizon bigint, p_age bigint, INOUT done bigint, INOUT budget bigint, OUT revisit_at bigint
-)
-LANGUAGE plpgsql
-AS $$
-DECLARE
-    entry record;
-    expired tid[];
-BEGIN
-    FOR entry IN
-        SELECT ctid, last, created_at + p_age AS expires_at
-        FROM streamld.idempotency
-        WHERE stream_id = p_id AND last > done AND last <= p_horizon
-        ORDER BY last
-    LOOP
-        IF entry.expires_at + 1 > date_part('epoch', now()) THEN
-            revisit_at := entry.expires_at + 3600;
-        END IF;
-        EXIT WHEN budget <= 0 OR revisit_at IS NOT NULL;
-        expired := expired || entry.ctid;
-        done := entry.last;
-        budget := budget - 1;
-    END LOOP;
-    DELETE FROM streamld.idempotency WHERE ctid = ANY (expired);
+    SELECT count(*)
+    INTO finished
+    FROM item
+    WHERE part = 'end';
 END
 $$;
 
@@ -170,51 +220,8 @@ BEGIN
 END
 $$;
 
-CREATE OR REPLACE FUNCTION streamld.sweep_stream(p_id bigint, p_is_deleted boolean, INOUT budget bigint)
-LANGUAGE plpgsql
-AS $$
-DECLARE
-    h streamld.stream_head;
-    p streamld.sweep_progress;
-BEGIN
-    SELECT * INTO h FROM streamld.stream_head WHERE stream_id = p_id ORDER BY generation DESC LIMIT 1;
-    IF p_is_deleted THEN
-        h.floor := 9007199254740992;
-        h.horizon := h.floor;
-    END IF;
-    IF h.horizon > 0 THEN
-        SELECT * INTO p FROM streamld.sweep_progress WHERE stream_id = p_id;
-        IF NOT FOUND THEN
-            INSERT INTO streamld.sweep_progress (stream_id) VALUES (p_id) RETURNING * INTO p;
-        END IF;
-        SELECT * INTO p.deleted_through, budget
-        FROM streamld.sweep_events(p_id, h.floor, false, p.deleted_through, budget);
-        IF h.floor < h.horizon THEN
-            SELECT * INTO p.compacted_through, budget
-            FROM streamld.sweep_events(p_id, h.horizon, true, greatest(p.compacted_through, h.floor), budget);
-            -- Deleting a tombstone before the older events of its key would make one of them visible again.
-            SELECT * INTO p.tombstones_through, budget
-            FROM streamld.sweep_tombstones(p_id, least(h.purged_through, p.compacted_through), p.tombstones_through, budget);
-        END IF;
-        SELECT * INTO p.journal_position, budget
-        FROM streamld.sweep_journal(p_id, h.horizon, p.journal_position, budget);
-        SELECT * INTO p.idempotency_through, budget, p.revisit_at
-        FROM streamld.sweep_idempotency_keys(
-            p_id, h.horizon, CASE WHEN NOT p_is_deleted THEN 86400 END, p.idempotency_through, budget);
-        UPDATE streamld.sweep_progress AS t
-        SET deleted_through = p.deleted_through, compacted_through = p.compacted_through,
-            tombstones_through = p.tombstones_through, journal_position = p.journal_position,
-            idempotency_through = p.idempotency_through, revisit_at = p.revisit_at
-        WHERE t.stream_id = p_id AND t IS DISTINCT FROM p;
-    END IF;
-    IF budget > 0 AND h.head IS NOT NULL THEN
-        budget := greatest(budget - streamld.checkpoint_keys(p_id, h.floor, h.head, h.purged_through), 1);
-    END IF;
-END
-$$;
-
--- Works on the tasks from p_from on (all if NULL) until the budget is spent. last_serial is the last task that it worked
--- on, which may be unfinished. The caller continues after it, so that a large trim does not delay the others.
+-- Works on the tasks from p_from on (all if NULL) until the budget is spent. The caller continues after last_serial. With
+-- is_unfinished, it returns to that task at the end of the round, so that a large trim does not delay the others.
 CREATE OR REPLACE FUNCTION streamld.sweep(
     p_from bigint, p_budget bigint, OUT last_serial bigint, OUT is_unfinished boolean, OUT is_at_end boolean
 )
@@ -223,7 +230,11 @@ SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bit
 SET enable_sort = off SET jit = off
 AS $$
 DECLARE
-    task record;
+    tasks_max bigint := p_budget / 8 + 1; -- The end of a stream costs 8.
+    tasks record;
+    finished int;
+    stream record;
+    deleted bigint[];
     snapshot pg_snapshot := pg_current_snapshot();
 BEGIN
     is_unfinished := false;
@@ -244,7 +255,7 @@ BEGIN
 
     -- A task is repeated until the earlier journal entries have left the queue. A deletion then waits until it is settled:
     -- the transactions that could still save an offset for the stream must have ended.
-    FOR task IN
+    WITH task AS (
         SELECT *, is_deletion AND (SELECT id FROM streamld.stream_identity WHERE id = stream_id) IS NULL AS is_deleted
         FROM streamld.leftover
         CROSS JOIN LATERAL (
@@ -253,25 +264,64 @@ BEGIN
         ) AS s (is_dequeued, is_settled)
         WHERE serial >= coalesce(p_from, -9223372036854775807) AND (is_settled OR NOT is_waiting)
         ORDER BY serial
+        LIMIT tasks_max
+    )
+    SELECT array_agg(stream_id ORDER BY first) AS ids, array_agg(is_deleted ORDER BY first) AS deleted,
+        array_agg(first ORDER BY first) AS firsts, max(last) AS last, sum(count) AS count,
+        ARRAY(SELECT serial FROM task WHERE is_dequeued AND is_settled) AS removable,
+        ARRAY(SELECT serial FROM task WHERE is_dequeued AND NOT is_settled) AS waiting
+    INTO tasks
+    FROM (
+        SELECT stream_id, bool_or(is_deleted) AS is_deleted, min(serial) AS first, max(serial) AS last, count(*)
+        FROM task
+        GROUP BY stream_id
+    ) AS by_stream;
+    IF tasks.ids IS NULL THEN
+        RETURN;
+    END IF;
+
+    finished := streamld.sweep_streams(tasks.ids, tasks.deleted, p_budget);
+    -- The checkpoints have the same budget again.
+    FOR stream IN
+        SELECT u.place, h.*
+        FROM unnest(tasks.ids[:finished]) WITH ORDINALITY AS u (id, place)
+        CROSS JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = u.id ORDER BY generation DESC LIMIT 1) AS h
+        WHERE h.head - h.floor >= 2048 OR (SELECT true FROM streamld.key_checkpoint WHERE stream_id = u.id)
     LOOP
-        p_budget := streamld.sweep_stream(task.stream_id, task.is_deleted, p_budget);
-        is_unfinished := p_budget <= 0;
-        IF NOT is_unfinished AND task.is_dequeued AND task.is_settled THEN
-            DELETE FROM streamld.leftover WHERE serial = task.serial;
-            IF task.is_deleted THEN
-                DELETE FROM streamld.consumer WHERE stream_id = task.stream_id;
-                DELETE FROM streamld.idempotency WHERE stream_id = task.stream_id;
-                DELETE FROM streamld.key_expiry WHERE stream_id = task.stream_id;
-                DELETE FROM streamld.key_checkpoint WHERE stream_id = task.stream_id;
-                DELETE FROM streamld.sweep_progress WHERE stream_id = task.stream_id;
-            END IF;
-        ELSIF NOT is_unfinished AND task.is_dequeued THEN
-            UPDATE streamld.leftover SET is_waiting = true WHERE serial = task.serial;
+        p_budget := p_budget - streamld.checkpoint_keys(stream.stream_id, stream.floor, stream.head, stream.purged_through);
+        IF p_budget <= 0 THEN
+            finished := stream.place;
+            EXIT;
         END IF;
-        p_budget := p_budget - 30;
-        last_serial := task.serial;
-        is_at_end := p_budget > 0;
-        EXIT WHEN NOT is_at_end;
     END LOOP;
+
+    -- IS TRUE makes the planner use a hash table instead of a join.
+    WITH finished_stream AS (
+        SELECT unnest(tasks.ids[:finished])
+    ), postponed AS (
+        UPDATE streamld.leftover
+        SET is_waiting = true
+        WHERE serial = ANY (tasks.waiting) AND (stream_id IN (TABLE finished_stream)) IS TRUE
+    ), removed AS (
+        DELETE FROM streamld.leftover
+        WHERE serial = ANY (tasks.removable) AND (stream_id IN (TABLE finished_stream)) IS TRUE
+        RETURNING stream_id, is_deletion
+    )
+    SELECT array_agg(stream_id)
+    INTO deleted
+    FROM removed
+    WHERE is_deletion AND tasks.deleted[array_position(tasks.ids, stream_id)];
+    IF deleted IS NOT NULL THEN
+        DELETE FROM streamld.consumer WHERE stream_id = ANY (deleted);
+        DELETE FROM streamld.idempotency WHERE stream_id = ANY (deleted);
+        DELETE FROM streamld.key_expiry WHERE stream_id = ANY (deleted);
+        DELETE FROM streamld.key_checkpoint WHERE stream_id = ANY (deleted);
+        DELETE FROM streamld.sweep_progress WHERE stream_id = ANY (deleted);
+    END IF;
+
+    -- The caller skips an unfinished stream only if that stream has had the whole budget.
+    is_unfinished := finished = 0;
+    last_serial := CASE WHEN is_unfinished THEN tasks.firsts[1] ELSE coalesce(tasks.firsts[finished + 1] - 1, tasks.last) END;
+    is_at_end := finished = cardinality(tasks.ids) AND tasks.count < tasks_max;
 END
 $$;

@@ -1,6 +1,78 @@
 -- Trimming and deleting streams.
 
--- Implements trim_request (store/engine.hpp) by moving the bounds; the sweeper deletes the rows later.
+-- Returns the bounds that streams would have after a trim (trim_request in store/engine.hpp). `place` is the index into
+-- the arrays. A stream has no row if it is missing, or if its element of p_throughs is NULL.
+CREATE OR REPLACE FUNCTION streamld.plan_trims(
+    p_ids bigint[], p_throughs bigint[], p_guards boolean[], p_keep_latest boolean[], p_tombstone_ages bigint[]
+)
+RETURNS TABLE (
+    place bigint, head_row tid, head bigint, is_closed boolean, last_event_at bigint, horizon bigint, removed bigint,
+    is_guarded boolean, floor bigint, has_trimmed_snapshot boolean, purged_through bigint
+)
+LANGUAGE plpgsql STABLE
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_sort = off SET jit = off
+AS $$
+#variable_conflict use_column
+BEGIN
+    RETURN QUERY
+    SELECT u.place, h.ctid AS head_row, h.head, h.is_closed, h.last_event_at, n.horizon, n.horizon - h.horizon AS removed,
+        u.has_guard AND EXISTS (SELECT FROM streamld.consumer WHERE stream_id = u.id AND saved < n.horizon) AS is_guarded,
+        CASE WHEN u.keep_latest THEN h.floor ELSE greatest(h.floor, least(u.through, h.head)) END AS floor,
+        h.has_trimmed_snapshot OR EXISTS (
+            SELECT FROM streamld.event WHERE stream_id = u.id AND is_snapshot AND sequence > h.horizon AND sequence <= n.horizon
+        ) AS has_trimmed_snapshot,
+        -- The purge ends before the first kept tombstone that is too young. IS NOT NULL would invite a scan of event_key.
+        coalesce(CASE WHEN u.keep_latest THEN (
+            WITH kept AS NOT MATERIALIZED (
+                SELECT sequence, created_at + coalesce(millisecond, 0) / 1000.0 + u.tombstone_age AS expires_at
+                FROM streamld.event
+                WHERE stream_id = u.id AND content_type = 'application/vnd.streamld.tombstone+json'
+                    AND sequence > greatest(h.floor, h.purged_through) AND sequence <= n.horizon
+                    AND length(key) > 0 AND NOT streamld.is_superseded(u.id, key, sequence, n.horizon)
+            )
+            SELECT sequence
+            FROM kept
+            WHERE sequence < coalesce(
+                (SELECT sequence FROM kept WHERE expires_at > date_part('epoch', clock_timestamp()) ORDER BY sequence LIMIT 1),
+                n.horizon + 1)
+            ORDER BY sequence DESC
+            LIMIT 1
+        ) END, h.purged_through) AS purged_through
+    FROM unnest(p_ids, p_throughs, p_guards, p_keep_latest, p_tombstone_ages) WITH ORDINALITY
+        AS u (id, through, has_guard, keep_latest, tombstone_age, place)
+    CROSS JOIN LATERAL (SELECT ctid, * FROM streamld.stream_head WHERE stream_id = u.id ORDER BY generation DESC LIMIT 1) AS h
+    CROSS JOIN LATERAL (SELECT greatest(h.horizon, least(u.through, h.head))) AS n (horizon)
+    WHERE u.through IS NOT NULL;
+END
+$$;
+
+-- Trims distinct streams that the caller has locked, except for those in which the guard finds a saved offset below the
+-- new horizon. It only moves the bounds; the sweeper deletes the rows later.
+CREATE OR REPLACE FUNCTION streamld.trim_streams(
+    p_ids bigint[], p_throughs bigint[], p_guards boolean[], p_keep_latest boolean[], p_tombstone_ages bigint[]
+)
+RETURNS TABLE (place bigint, removed bigint, horizon bigint)
+LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off
+SET jit = off
+AS $$
+BEGIN
+    RETURN QUERY
+    WITH planned AS (
+        SELECT * FROM streamld.plan_trims(p_ids, p_throughs, p_guards, p_keep_latest, p_tombstone_ages) WHERE NOT is_guarded
+    ), moved AS (
+        UPDATE streamld.stream_head AS h
+        SET horizon = p.horizon, floor = p.floor, purged_through = p.purged_through, has_trimmed_snapshot = p.has_trimmed_snapshot
+        FROM planned AS p
+        WHERE h.ctid = p.head_row AND (h.horizon, h.floor, h.purged_through) <> (p.horizon, p.floor, p.purged_through)
+    )
+    SELECT p.place, p.removed, p.horizon
+    FROM planned AS p;
+END
+$$;
+
+-- Locks and trims one stream, and returns its new bounds.
 -- status: 0 trimmed, 1 unknown stream, 2 a saved offset is below the new horizon, 3 the head is not the expected one.
 CREATE OR REPLACE FUNCTION streamld.trim_stream(
     p_stream text, p_through bigint, p_dry_run boolean, p_guard boolean, p_expected_head bigint, p_keep_latest boolean,
@@ -17,54 +89,22 @@ AS $$
 DECLARE
     id bigint;
     head_row tid;
-    tombstone record;
 BEGIN
     IF p_dry_run THEN
         id := (SELECT i.id FROM streamld.stream_identity AS i WHERE i.name = p_stream);
     ELSE
-        SELECT l.id, l.head_row INTO id, head_row FROM streamld.lock_stream(p_stream) AS l;
+        id := (streamld.lock_stream(p_stream)).id;
     END IF;
-    SELECT i.epoch, h.head, h.horizon, h.is_closed, h.floor, h.purged_through, h.has_trimmed_snapshot, i.created_at,
-        h.last_event_at
-    INTO epoch, head, horizon, is_closed, floor, purged_through, has_trimmed_snapshot, created_at, last_event_at
-    FROM streamld.stream_identity AS i
-    CROSS JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = i.id ORDER BY generation DESC LIMIT 1) AS h
+    SELECT CASE WHEN p.head <> p_expected_head THEN 3 WHEN p.is_guarded AND NOT p_dry_run THEN 2 ELSE 0 END,
+        p.removed, i.epoch, p.head, p.horizon, p.is_closed, p.floor, p.purged_through, p.has_trimmed_snapshot, i.created_at,
+        p.last_event_at, p.head_row
+    INTO status, removed, epoch, head, horizon, is_closed, floor, purged_through, has_trimmed_snapshot, created_at,
+        last_event_at, head_row
+    FROM streamld.stream_identity AS i,
+        streamld.plan_trims(ARRAY[id], ARRAY[p_through], ARRAY[p_guard], ARRAY[p_keep_latest], ARRAY[p_tombstone_age]) AS p
     WHERE i.id = id;
-
-    removed := greatest(least(p_through, head) - horizon, 0);
-    horizon := horizon + removed;
-    status := CASE
-        WHEN head IS NULL THEN 1
-        WHEN head <> p_expected_head THEN 3
-        WHEN p_guard AND NOT p_dry_run
-            AND EXISTS (SELECT 1 FROM streamld.consumer AS c WHERE c.stream_id = id AND c.saved < horizon) THEN 2
-        ELSE 0
-    END;
-    IF status <> 0 THEN
-        RETURN;
-    END IF;
-
-    has_trimmed_snapshot := has_trimmed_snapshot OR EXISTS (
-        SELECT 1
-        FROM streamld.event AS e
-        WHERE e.stream_id = id AND e.is_snapshot AND e.sequence > horizon - removed AND e.sequence <= horizon);
-    IF p_keep_latest THEN
-        FOR tombstone IN
-            SELECT e.sequence, e.key, e.created_at + coalesce(e.millisecond, 0) / 1000.0 AS created_at
-            FROM streamld.event AS e
-            WHERE e.stream_id = id AND e.content_type = 'application/vnd.streamld.tombstone+json'
-                AND e.sequence > greatest(floor, purged_through) AND e.sequence <= horizon
-            ORDER BY e.sequence
-        LOOP
-            CONTINUE WHEN tombstone.key IS NULL OR streamld.is_superseded(id, tombstone.key, tombstone.sequence, horizon);
-            EXIT WHEN tombstone.created_at + p_tombstone_age > date_part('epoch', clock_timestamp());
-            purged_through := tombstone.sequence;
-        END LOOP;
-    ELSE
-        floor := greatest(floor, least(p_through, head));
-    END IF;
-
-    IF NOT p_dry_run THEN
+    status := coalesce(status, 1);
+    IF status = 0 AND NOT p_dry_run THEN
         UPDATE streamld.stream_head AS h
         SET horizon = horizon, floor = floor, purged_through = purged_through, has_trimmed_snapshot = has_trimmed_snapshot
         WHERE h.ctid = head_row AND (h.horizon, h.floor, h.purged_through) <> (horizon, floor, purged_through);
