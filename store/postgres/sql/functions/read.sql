@@ -138,9 +138,11 @@ AS $$
 #variable_conflict use_column
 DECLARE
     request record;
-    page refcursor;
-    reached bigint;
-    size int;
+    -- One element per event. One event more than requested distinguishes a full page from a complete one.
+    sequences bigint[];
+    sizes int[];
+    page_events int;
+    page_bytes bigint;
 BEGIN
     FOR request IN
         SELECT u.name, u.after, least(u.through, s.head) AS through, u.key, u.events, u.bytes, s.*
@@ -153,48 +155,68 @@ BEGIN
             LIMIT 1
         ) AS s ON true
     LOOP
-        epoch := NULL;
-        scanned := NULL;
-        reached := request.after;
+        scanned := request.after;
         IF request.stream_id IS NULL THEN
             SELECT head, head, head
             INTO request.head, request.horizon, request.floor
             FROM streamld.deleted_stream
             WHERE name = request.name;
         ELSIF request.events > 0 AND request.after < request.through THEN
+            -- octet_length() neither fetches nor decompresses a payload.
             IF request.key = '' THEN
-                OPEN page NO SCROLL FOR
-                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
-                    attributes, has_json_wrapper
+                SELECT array_agg(sequence), array_agg(size), sum(size)
+                INTO sequences, sizes, page_bytes
+                FROM (
+                    SELECT sequence, octet_length(payload) + coalesce(octet_length(attributes), 0) AS size
+                    FROM streamld.event
+                    WHERE stream_id = request.stream_id
+                        AND sequence > greatest(request.after, request.horizon) AND sequence <= request.through
+                    ORDER BY sequence
+                    LIMIT request.events + 1
+                ) AS e;
+            ELSE
+                SELECT array_agg(sequence), array_agg(size), sum(size)
+                INTO sequences, sizes, page_bytes
+                FROM (
+                    SELECT sequence, octet_length(payload) + coalesce(octet_length(attributes), 0) AS size
+                    FROM streamld.event
+                    WHERE stream_id = request.stream_id
+                        AND (key, sequence) > (request.key, greatest(request.after, request.horizon)) AND key <= request.key
+                    ORDER BY key, sequence
+                    LIMIT least(request.events + 1, request.through - request.after)
+                ) AS e
+                WHERE sequence <= request.through;
+            END IF;
+
+            -- The event that reaches the byte limit is the last one.
+            page_events := coalesce(cardinality(sequences), 0);
+            scanned := request.through;
+            WHILE page_events > request.events OR page_bytes - sizes[page_events] >= request.bytes LOOP
+                page_bytes := page_bytes - sizes[page_events];
+                page_events := page_events - 1;
+                scanned := sequences[page_events];
+            END LOOP;
+            p_bytes_total := p_bytes_total - coalesce(page_bytes, 0);
+
+            IF request.key = '' THEN
+                RETURN QUERY
+                SELECT NULL, NULL::bigint, NULL::bigint, NULL::boolean, NULL::bigint, NULL::bigint, NULL::boolean,
+                    sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes,
+                    has_json_wrapper, NULL::bigint
                 FROM streamld.event
-                WHERE stream_id = request.stream_id
-                    AND sequence > greatest(request.after, request.horizon) AND sequence <= request.through
+                WHERE stream_id = request.stream_id AND sequence BETWEEN sequences[1] AND scanned
                 ORDER BY sequence;
             ELSE
-                OPEN page NO SCROLL FOR
-                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
-                    attributes, has_json_wrapper
+                RETURN QUERY
+                SELECT NULL, NULL::bigint, NULL::bigint, NULL::boolean, NULL::bigint, NULL::bigint, NULL::boolean,
+                    sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes,
+                    has_json_wrapper, NULL::bigint
                 FROM streamld.event
-                WHERE stream_id = request.stream_id AND key = request.key
-                    AND sequence > greatest(request.after, request.horizon) AND sequence <= request.through
-                ORDER BY sequence;
+                WHERE stream_id = request.stream_id
+                    AND (key, sequence) > (request.key, greatest(request.after, request.horizon)) AND key <= request.key
+                ORDER BY key, sequence
+                LIMIT page_events;
             END IF;
-            LOOP
-                FETCH page
-                INTO sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
-                    attributes, has_json_wrapper;
-                EXIT WHEN NOT FOUND OR request.events = 0 OR request.bytes <= 0;
-                RETURN NEXT;
-                reached := sequence;
-                size := octet_length(payload) + coalesce(octet_length(attributes), 0);
-                request.events := request.events - 1;
-                request.bytes := request.bytes - size;
-                p_bytes_total := p_bytes_total - size;
-            END LOOP;
-            IF sequence IS NULL THEN
-                reached := request.through;
-            END IF;
-            CLOSE page;
         END IF;
 
         epoch := request.epoch;
@@ -204,8 +226,6 @@ BEGIN
         floor := request.floor;
         purged_through := request.purged_through;
         has_trimmed_snapshot := request.has_trimmed_snapshot;
-        payload := NULL;
-        scanned := reached;
         RETURN NEXT;
         EXIT WHEN p_bytes_total <= 0;
     END LOOP;
