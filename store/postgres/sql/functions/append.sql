@@ -1,5 +1,65 @@
 -- Publishing by a gateway.
 
+-- As append_events() for one event without attributes, an expected head or a wait. The usual case needs no arrays, and
+-- costs a quarter less: the stream is open, unlocked and no mirror's copy, and the idempotency key is new.
+CREATE OR REPLACE FUNCTION streamld.append_event(
+    p_stream text, p_token text, p_fingerprint bytea, p_key text, p_is_snapshot boolean, p_content_type text, p_payload bytea,
+    OUT status int, OUT first bigint, OUT last bigint, OUT created_at_ms bigint, OUT head bigint, OUT epoch text
+)
+LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
+AS $$
+#variable_conflict use_column
+DECLARE
+    id bigint;
+    head_row tid;
+    new_head bigint;
+    is_usual boolean;
+BEGIN
+    -- The last condition is that of require_schema().
+    SELECT i.id, i.epoch, h.ctid, h.head + 1
+    INTO id, epoch, head_row, new_head
+    FROM streamld.stream_identity AS i
+    CROSS JOIN LATERAL (
+        SELECT ctid, head, is_closed
+        FROM streamld.stream_head
+        WHERE stream_id = i.id
+        ORDER BY generation DESC
+        LIMIT 1
+        FOR NO KEY UPDATE SKIP LOCKED
+    ) AS h
+    WHERE i.name = p_stream AND NOT h.is_closed AND h.head < 9007199254740991
+        AND (SELECT true FROM streamld.attribute WHERE stream_id = i.id AND name = 'streamld.mirrored') IS NULL
+        AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'streamld.stream_head'::regclass AND tgname = 'queue_sweep');
+    is_usual := FOUND;
+    created_at_ms := floor(date_part('epoch', clock_timestamp()) * 1000);
+    IF is_usual AND p_token IS NOT NULL THEN
+        INSERT INTO streamld.idempotency (stream_id, token, fingerprint, first, last, created_at)
+        VALUES (id, p_token, p_fingerprint, new_head, new_head, created_at_ms / 1000)
+        ON CONFLICT DO NOTHING;
+        is_usual := FOUND;
+    END IF;
+    IF NOT is_usual THEN
+        SELECT *
+        INTO status, first, last, created_at_ms, head, epoch
+        FROM streamld.append_events(ARRAY[p_stream], '{1}', '{1}', '{NULL}', ARRAY[p_token], ARRAY[p_fingerprint], '{f}',
+            '{1}', '{1}', ARRAY[p_key], ARRAY[p_is_snapshot], ARRAY[p_content_type], ARRAY[p_payload], '{NULL}', '{NULL}', 0);
+        RETURN;
+    END IF;
+    UPDATE streamld.stream_head
+    SET head = new_head, generation = new_head / 32, last_event_at = created_at_ms / 1000
+    WHERE ctid = head_row;
+    INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
+    VALUES (ARRAY[id], ARRAY[new_head - 1], ARRAY[new_head], 0);
+    INSERT INTO streamld.event (stream_id, sequence, created_at, millisecond, is_snapshot, content_type, key, payload)
+    VALUES (id, new_head, created_at_ms / 1000, created_at_ms % 1000, p_is_snapshot, p_content_type, p_key, p_payload);
+    status := 0;
+    first := new_head;
+    last := new_head;
+    head := new_head;
+END
+$$;
+
 -- Stores a group of publishes and returns one row for each, in order. `status` is an append_verdict
 -- (store/postgres/append_group.hpp). A rejected publish stores nothing.
 CREATE OR REPLACE FUNCTION streamld.append_events(

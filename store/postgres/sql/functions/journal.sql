@@ -25,92 +25,93 @@ CREATE OR REPLACE FUNCTION streamld.first_queued()
 RETURNS bigint
 LANGUAGE plpgsql STABLE
 AS $$
-DECLARE
-    done record;
 BEGIN
-    SELECT serial, snapshot
-    INTO done
-    FROM streamld.journal_head
-    ORDER BY head DESC
-    LIMIT 1;
+    -- With a plain min(serial), the planner could scan the primary key from its start.
     RETURN (
-        WITH candidate AS MATERIALIZED (
-            (SELECT serial FROM streamld.journal_queue WHERE serial > done.serial ORDER BY serial LIMIT 1)
-            UNION ALL
-            SELECT serial FROM streamld.journal_queue WHERE written >= pg_snapshot_xmax(done.snapshot)
-            UNION ALL
-            SELECT serial FROM streamld.journal_queue WHERE written = ANY (ARRAY(SELECT pg_snapshot_xip(done.snapshot)))
-        )
-        SELECT min(serial)
-        FROM candidate);
+        SELECT least(
+            (SELECT serial FROM streamld.journal_queue WHERE serial > done.serial ORDER BY serial LIMIT 1),
+            (SELECT min(serial + 0)
+             FROM (
+                SELECT serial FROM streamld.journal_queue WHERE written >= pg_snapshot_xmax(done.snapshot)
+                UNION ALL
+                SELECT serial FROM streamld.journal_queue WHERE written = ANY (ARRAY(SELECT pg_snapshot_xip(done.snapshot)))
+             ) AS late))
+        FROM streamld.journal_head AS done
+        ORDER BY head DESC
+        LIMIT 1);
 END
 $$;
 
 -- Moves whole rows from the queue to the journal until it has moved p_entries entries, and returns their number. Returns
 -- -1 if the server is read-only, or if another session is doing this and p_waits is false. With an empty queue it neither
--- locks nor writes.
+-- waits nor writes, but still takes the lock if that is free.
 CREATE OR REPLACE FUNCTION streamld.assign_positions(p_entries bigint, p_waits boolean)
 RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
-SET jit = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
 AS $$
 DECLARE
+    is_read_only boolean := current_setting('transaction_read_only');
+    queued record;
+    taken tid[];
+    starts int[]; -- For each row that is taken, the number of entries before it.
+    placed int := 0;
     old_head bigint;
-    step record;
+    grown bigint[];
 BEGIN
     PERFORM streamld.require_schema();
-    IF streamld.first_queued() IS NULL THEN
-        RETURN 0;
-    ELSIF current_setting('transaction_read_only')::boolean THEN
-        RETURN -1;
-    ELSIF p_waits THEN
+    IF is_read_only OR NOT pg_try_advisory_xact_lock(1400130628, -3) THEN
+        IF streamld.first_queued() IS NULL THEN
+            RETURN 0;
+        ELSIF is_read_only OR NOT p_waits THEN
+            RETURN -1;
+        END IF;
         PERFORM pg_advisory_xact_lock(1400130628, -3);
-    ELSIF NOT pg_try_advisory_xact_lock(1400130628, -3) THEN
-        RETURN -1;
     END IF;
 
-    old_head := (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1);
-    WITH taken AS (
-        SELECT *
-        FROM (
-            SELECT *, sum(cardinality(stream_ids)) OVER (ORDER BY serial) - cardinality(stream_ids) AS entries_before
-            FROM (
-                SELECT ctid, *
-                FROM streamld.journal_queue
-                WHERE serial >= (SELECT streamld.first_queued())
-                ORDER BY serial
-                LIMIT p_entries
-            ) AS q
-        ) AS q
-        WHERE entries_before < p_entries
-    ), dequeued AS (
-        DELETE FROM streamld.journal_queue
-        WHERE ctid = ANY (ARRAY(SELECT ctid FROM taken))
-    ), placed AS (
-        INSERT INTO streamld.journal (position, stream_id, after, through, kind)
-        SELECT old_head + entries_before + generate_series(1, cardinality(stream_ids)), unnest(stream_ids), unnest(afters),
-            unnest(throughs), kind
-        FROM taken
-        RETURNING stream_id, after, through
-    ), grown AS (
-        -- The sweeper reconsiders a stream's key checkpoint every 4,096 events.
-        INSERT INTO streamld.leftover (stream_id)
-        SELECT DISTINCT stream_id
-        FROM placed
-        WHERE after / 4096 < through / 4096
-    )
-    SELECT coalesce(sum(cardinality(stream_ids)), 0) AS placed, max(serial) AS serial, pg_current_snapshot() AS snapshot
-    INTO step
-    FROM taken;
+    FOR queued IN
+        SELECT ctid, serial, cardinality(stream_ids) AS entries, pg_current_snapshot() AS snapshot
+        FROM streamld.journal_queue
+        WHERE serial >= (SELECT streamld.first_queued())
+        ORDER BY serial
+    LOOP
+        taken := taken || queued.ctid;
+        starts := starts || placed;
+        placed := placed + queued.entries;
+        EXIT WHEN placed >= p_entries;
+    END LOOP;
+    IF placed = 0 THEN
+        RETURN 0;
+    END IF;
 
     -- A full step can end among rows that committed late. `serial` then moves back.
     UPDATE streamld.journal_head
-    SET head = head + step.placed,
-        serial = CASE WHEN step.placed >= p_entries THEN step.serial ELSE greatest(serial, step.serial) END,
-        snapshot = step.snapshot
-    WHERE head = old_head AND step.placed > 0;
-    RETURN step.placed;
+    SET head = head + placed,
+        serial = CASE WHEN placed >= p_entries THEN queued.serial ELSE greatest(serial, queued.serial) END,
+        snapshot = queued.snapshot
+    WHERE ctid = (SELECT ctid FROM streamld.journal_head ORDER BY head DESC LIMIT 1)
+    RETURNING head - placed INTO old_head;
+
+    WITH dequeued AS (
+        DELETE FROM streamld.journal_queue AS q
+        USING (SELECT unnest(taken), unnest(starts)) AS u (queue_row, start)
+        WHERE q.ctid = u.queue_row
+        RETURNING q.*, u.start
+    ), inserted AS (
+        INSERT INTO streamld.journal (position, stream_id, after, through, kind)
+        SELECT old_head + start + generate_series(1, cardinality(stream_ids)), unnest(stream_ids), unnest(afters),
+            unnest(throughs), kind
+        FROM dequeued
+        RETURNING stream_id, after, through
+    )
+    SELECT ARRAY(SELECT stream_id FROM inserted WHERE after / 4096 < through / 4096)
+    INTO grown;
+    -- The sweeper reconsiders a stream's key checkpoint every 4,096 events.
+    IF grown <> '{}' THEN
+        INSERT INTO streamld.leftover (stream_id) SELECT DISTINCT unnest(grown);
+    END IF;
+    RETURN placed;
 END
 $$;
 
@@ -265,5 +266,72 @@ BEGIN
     WHERE j.position = ANY (positions)
     ORDER BY j.position;
     RETURN NEXT;
+END
+$$;
+
+-- For a reader at the journal's end: assigns positions, and returns all entries after p_after with their events. A row
+-- has the columns of queries/read_pages.sql without `scanned`, followed by those of queries/read_journal.sql. An entry has
+-- one row for each event, or one row without an event. A row without `stream` only carries the journal's state. There is
+-- no row if the reader is p_count or more entries behind, or if the server cannot assign positions.
+--
+-- The entries have equal shares of p_bytes, and so do the events of an entry. An event counts as at least 512 bytes, and
+-- is omitted if it exceeds its share, so the payloads of a bulk load are not read.
+CREATE OR REPLACE FUNCTION streamld.follow_journal(p_after bigint, p_count bigint, p_bytes bigint)
+RETURNS TABLE (
+    epoch text, head bigint, horizon bigint, is_closed boolean, floor bigint, purged_through bigint,
+    has_trimmed_snapshot boolean, close_reason text,
+    sequence bigint, created_at bigint, millisecond smallint, is_snapshot boolean, is_validated boolean, content_type text,
+    key text, payload bytea, attributes text, has_json_wrapper boolean,
+    place bigint, kind smallint, stream text, stream_epoch text, after bigint, through bigint, end_reason text,
+    journal_head bigint, journal_epoch text, journal_origins text
+)
+LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
+SET jit = off SET lock_timeout = '1s'
+AS $$
+#variable_conflict use_column
+DECLARE
+    placed bigint := streamld.assign_positions(p_count, true);
+BEGIN
+    -- Lateral joins preserve the order of the entries. The epoch must equal that of queries/read_journal.sql.
+    RETURN QUERY
+    SELECT entry.*, state.head,
+        left(encode(sha256(convert_to(concat(least(seed, renewal), ' ', greatest(seed, renewal)), 'UTF8')), 'hex'), 16),
+        (SELECT value FROM streamld.meta WHERE key = 'journal_origins')
+    FROM (
+        SELECT head, (SELECT value COLLATE "C" FROM streamld.meta WHERE key = 'journal_epoch') AS seed,
+            (SELECT value COLLATE "C" FROM streamld.meta WHERE key = 'epochs_renewed') AS renewal
+        FROM streamld.journal_head
+        ORDER BY head DESC
+        LIMIT 1
+    ) AS state
+    LEFT JOIN LATERAL (
+        SELECT i.epoch, h.head, h.horizon, h.is_closed, h.floor, h.purged_through, h.has_trimmed_snapshot, h.close_reason,
+            e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_validated, e.content_type, e.key, e.payload,
+            e.attributes, e.has_json_wrapper, j.position, j.kind,
+            CASE
+                WHEN j.kind = 2 THEN (SELECT name FROM streamld.deleted_stream WHERE stream_id = j.stream_id LIMIT 1)
+                WHEN h.horizon <= j.through THEN i.name
+            END,
+            i.epoch, j.after, j.through, CASE WHEN j.kind = 1 THEN h.close_reason END
+        FROM (
+            SELECT *, p_bytes / greatest((state.head - p_after) * (through - after), 1) AS share
+            FROM streamld.journal
+            WHERE position > p_after
+            ORDER BY position
+            OFFSET 0
+        ) AS j
+        LEFT JOIN LATERAL (SELECT * FROM streamld.stream_identity WHERE id = j.stream_id OFFSET 0) AS i ON true
+        LEFT JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = i.id ORDER BY generation DESC LIMIT 1) AS h ON true
+        LEFT JOIN LATERAL (
+            SELECT *
+            FROM streamld.event
+            WHERE j.share >= 512 AND stream_id = i.id AND sequence > greatest(j.after, h.horizon) AND sequence <= j.through
+                AND octet_length(payload) + coalesce(octet_length(attributes), 0) <= j.share
+            ORDER BY sequence
+        ) AS e ON true
+        OFFSET 0
+    ) AS entry ON true
+    WHERE placed BETWEEN 0 AND p_count - 1 AND state.head - p_after < p_count;
 END
 $$;
