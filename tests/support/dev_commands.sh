@@ -67,7 +67,7 @@ report_results() {
 lint_text() {
     local status=0 script
     say "linting"
-    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts; do
+    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts check_sql_revision; do
         python3 "tests/lint/$script.py" || status=1
     done
     (cd web && npm run --silent check) || status=1
