@@ -83,7 +83,13 @@ void notifier::add_heads(const std::vector<store_observer::grown_stream>& stream
 
 void notifier::add_deletion(const std::string& stream) {
     heads_.erase(stream);
-    has_deletion_ = true;
+    needs_poll_ = true;
+    changed_.notify();
+}
+
+void notifier::notify_until(deadline_t end) {
+    notifies_until_ = end;
+    needs_poll_ |= std::exchange(has_omitted_, false);
     changed_.notify();
 }
 
@@ -103,18 +109,24 @@ std::vector<std::string> notifier::take_payloads() {
         payloads.back() += line;
     }
     heads_.clear();
-    if (std::exchange(has_deletion_, false)) payloads.emplace_back("*");
+    if (std::exchange(needs_poll_, false)) payloads.emplace_back("*");
     if (payloads.size() > payloads_max) payloads.assign(1, "*");
     return payloads;
 }
 
 boost::asio::awaitable<void> notifier::serve() {
     for (;;) {
-        while (heads_.empty() && !has_deletion_) {
+        while (heads_.empty() && !needs_poll_) {
             if (is_closing_) co_return;
             co_await changed_.wait(deadline_t::max());
         }
         const auto began = std::chrono::steady_clock::now();
+        if (began > notifies_until_) {
+            heads_.clear();
+            needs_poll_ = false;
+            has_omitted_ = true;
+            continue;
+        }
         const auto until = began + notify_patience;
         const auto streams = static_cast<int>(std::min(heads_.size(), distance_streams_max));
         try {
@@ -126,7 +138,7 @@ boost::asio::awaitable<void> notifier::serve() {
             co_await db->exchange(std::move(tell), until);
         } catch (const error&) {
             heads_.clear();
-            has_deletion_ = false;
+            needs_poll_ = false;
         }
         co_await pause_.wait(began + distance + streams * distance_per_stream);
     }

@@ -36,6 +36,9 @@ public:
     void add_heads(const std::vector<store_observer::grown_stream>& streams);
     /// The others are told to look: their polls know one life of a name from another.
     void add_deletion(const std::string& stream);
+    /// Notifications are omitted after this time, because nobody else listens. If some have been
+    /// omitted, the others are now told to poll, so that a new listener misses nothing.
+    void notify_until(deadline_t end);
     void close() noexcept;
 
 private:
@@ -51,7 +54,9 @@ private:
     };
 
     std::map<std::string, news> heads_; // Not told yet.
-    bool has_deletion_ = false;
+    deadline_t notifies_until_ = deadline_t::max();
+    bool has_omitted_ = false;
+    bool needs_poll_ = false;
     signal changed_;
     signal pause_;
     bool is_closing_ = false;

@@ -19,6 +19,7 @@ constexpr std::int64_t changed_max = 131'072;
 constexpr std::chrono::seconds watch_patience{5};
 constexpr milliseconds answer_patience{2000};    // For a notification to arrive.
 constexpr std::chrono::seconds ask_interval{10}; // Between two questions to itself.
+constexpr std::chrono::seconds peer_timeout{15}; // Every listener asks within this time.
 constexpr std::chrono::seconds reminder{5};      // While the database is away.
 constexpr milliseconds listen_pause_least{20};   // Between two attempts to listen.
 constexpr milliseconds listen_pause_most{500};
@@ -236,7 +237,10 @@ boost::asio::awaitable<void> watcher::poll_for_relay() {
 boost::asio::awaitable<watcher::poll_position>
 watcher::report_changes(connection& db, poll_position since, deadline_t until) {
     query changes(queries::changed_streams);
-    changes.text(since.snapshot).integer(since.journal_head).integer(changed_max + 1);
+    changes.text(since.snapshot)
+        .integer(since.journal_head)
+        .integer(changed_max + 1)
+        .allow_prepare();
     const result rows = co_await ask(db, std::move(changes), until);
     if (rows.rows() > changed_max)
         tell_unknown_changes();
@@ -303,6 +307,7 @@ boost::asio::awaitable<void> watcher::listen() {
         ear_.reset();
         const bool has_listened = is_listening_.exchange(false);
         is_notified_.store(false);
+        peers_.notify_until(deadline_t::max());
         if (is_closing_) co_return;
         if (fault)
             listen_trouble_.raise(fault->what, "cannot listen for notifications: " + fault->words);
@@ -336,7 +341,7 @@ boost::asio::awaitable<void> watcher::hear(connection& ear) {
         loop_.spawn(ask_itself(nonce));
         const bool is_answered = co_await hear_until(ear, asked + answer_patience, nonce);
         if (is_answered) {
-            is_notified_.store(true);
+            if (!is_notified_.exchange(true)) peers_.notify_until(clock::now() + peer_timeout);
             listen_trouble_.clear();
         } else if (!is_closing_) {
             judge_silence();
@@ -369,22 +374,32 @@ void watcher::judge_silence() {
     );
 }
 
+/// Retries, because a peer that was alone sends no notifications until it hears a question.
 boost::asio::awaitable<void> watcher::ask_itself(std::string nonce) {
-    try {
-        const auto until = clock::now() + answer_patience;
-        lease db = co_await background_.acquire(until);
-        query question(queries::notify);
-        question.text("? " + nonce);
-        co_await ask(*db, std::move(question), until);
-    } catch (const error&) {
-        // No answer will come; hear() draws its conclusion.
+    const std::uint64_t number = question_;
+    while (!is_closing_ && is_listening_ && number == question_) {
+        try {
+            const auto until = clock::now() + answer_patience;
+            lease db = co_await background_.acquire(until);
+            query question(queries::notify);
+            question.text("? " + nonce);
+            co_await ask(*db, std::move(question), until);
+            co_return;
+        } catch (const error&) {
+            // hear() reports the missing answer.
+        }
+        if (!is_closing_) co_await closing_.wait(clock::now() + listen_pause_most);
     }
 }
 
 /// True if this is the answer to the question.
 bool watcher::take(const std::string& payload, const std::string& nonce) {
     hint read = read_hint(payload);
-    if (!read.nonce.empty()) return read.nonce == nonce;
+    if (!read.nonce.empty()) {
+        const bool is_from_peer = !read.nonce.starts_with(name_ + ".");
+        if (is_from_peer && is_notified_) peers_.notify_until(clock::now() + peer_timeout);
+        return read.nonce == nonce;
+    }
     if (read.is_look) poke();
     relay_.count_notification();
     tell(std::move(read.streams));

@@ -4,7 +4,8 @@
 // whatever happens, and is all there is where notifications do not arrive (a transaction pooler, a
 // standby) or are not wanted. Whether they arrive is tried, not assumed: the listener asks itself a
 // question at its start and every few seconds. After every reconnect the observer is told to look
-// at everything. The engine's loop.
+// at everything. The questions also reveal other listeners, without which the notifier can stay
+// silent. The engine's loop.
 
 #include "store/options.hpp"
 #include "store/postgres/capture/relay.hpp"
