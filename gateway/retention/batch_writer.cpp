@@ -43,10 +43,11 @@ batch_writer::batch_writer(
 
 /// One stream can fail a transaction, for example through a user's trigger. A failed batch is
 /// therefore split at random, so that no other stream fails with it every time.
-boost::asio::awaitable<void> batch_writer::write(std::vector<planned_action> batch) {
+boost::asio::awaitable<bool> batch_writer::write(std::vector<planned_action> batch) {
     std::vector<std::span<planned_action>> parts;
     if (!batch.empty()) parts.emplace_back(batch);
-    for (int failed = 0; !parts.empty() && !is_stopped();) {
+    int failed = 0;
+    while (!parts.empty() && !is_stopped()) {
         const auto part = parts.back();
         parts.pop_back();
         if (failed >= batch_failures_max || is_stale(part.front())) {
@@ -68,6 +69,7 @@ boost::asio::awaitable<void> batch_writer::write(std::vector<planned_action> bat
             parts.push_back(part.subspan(part.size() / 2));
         }
     }
+    co_return failed == 0;
 }
 
 boost::asio::awaitable<void> batch_writer::wait_for_skipped() {

@@ -35,8 +35,8 @@ public:
         agenda& retries
     );
 
-    /// Counts store errors instead of throwing them.
-    boost::asio::awaitable<void> write(std::vector<planned_action> batch);
+    /// Counts store errors instead of throwing them, and returns false if there was one.
+    boost::asio::awaitable<bool> write(std::vector<planned_action> batch);
 
     [[nodiscard]] std::uint64_t failures() const noexcept { return failures_; }
 

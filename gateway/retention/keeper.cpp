@@ -152,7 +152,8 @@ boost::asio::awaitable<void> keeper::process(std::vector<std::string> names, std
     std::exception_ptr failure;
     try {
         auto batch = co_await plan_batch(names);
-        co_await writer_.write(std::move(batch));
+        const bool has_succeeded = co_await writer_.write(std::move(batch));
+        if (!has_succeeded) leadership_.note_failure();
     } catch (const store::error&) {
         failure = std::current_exception();
     }
@@ -161,6 +162,7 @@ boost::asio::awaitable<void> keeper::process(std::vector<std::string> names, std
     batch_size_ =
         std::clamp<std::size_t>(shrinks ? names.size() / 4 : batch_size_ * 2, 1, batch_streams_max);
     if (!failure) co_return;
+    leadership_.note_failure();
     for (const auto& name : names)
         due_.add(name, names.size() > 1 ? due_at : now_ + unreadable_pause_ms);
     std::rethrow_exception(failure);

@@ -3,6 +3,7 @@
 #include "retention/rule.hpp"
 #include "store/errors.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <random>
 #include <utility>
@@ -14,6 +15,8 @@ namespace {
 constexpr std::chrono::seconds leadership_duration{5};
 constexpr std::chrono::milliseconds leadership_renewal{1500};
 constexpr std::chrono::seconds claim_timeout{1};
+constexpr std::chrono::seconds failure_series_gap{10}; // Longer than any pause between retries.
+constexpr std::chrono::seconds tolerated_failure_max{300};
 
 /// A hash of the rules that does not depend on their order.
 std::string group_of(const settings& configured) {
@@ -33,7 +36,6 @@ std::string group_of(const settings& configured) {
 
 leader_lease::leader_lease(store::retention_store& store) : store_(store) {
     claim_.owner = std::to_string(std::random_device()());
-    claim_.duration = leadership_duration;
 }
 
 boost::asio::awaitable<bool> leader_lease::claim(const settings& configured) {
@@ -43,13 +45,26 @@ boost::asio::awaitable<bool> leader_lease::claim(const settings& configured) {
     const auto now = std::chrono::steady_clock::now();
     if (is_held_ && now < renew_at_) co_return true;
     renew_at_ = now + leadership_renewal;
+    const bool is_failing = is_held_ && now < last_failure_ + failure_series_gap &&
+                            last_failure_ - first_failure_ >= tolerated_failure_;
+    claim_.duration = is_failing ? std::chrono::seconds(0) : leadership_duration;
     try {
         is_held_ = co_await store_.claim_leadership(claim_, now + claim_timeout);
     } catch (const store::error&) {
         // Two leaders are better than none. The keeper's next call reports an outage.
         is_held_ = true;
     }
+    if (is_failing && !is_held_) {
+        tolerated_failure_ = std::min(2 * tolerated_failure_, tolerated_failure_max);
+        last_failure_ = {};
+    }
     co_return is_held_;
+}
+
+void leader_lease::note_failure() noexcept {
+    const auto now = std::chrono::steady_clock::now();
+    if (now >= last_failure_ + failure_series_gap) first_failure_ = now;
+    last_failure_ = now;
 }
 
 boost::asio::awaitable<void> leader_lease::release() {

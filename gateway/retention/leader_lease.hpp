@@ -17,6 +17,10 @@ public:
     /// Returns true if this gateway must apply the rules. Call it in every round.
     boost::asio::awaitable<bool> claim(const settings& configured);
 
+    /// Reports that rules could not be applied. While that persists, any other gateway can take the
+    /// lease, and this one keeps trying until one does.
+    void note_failure() noexcept;
+
     /// Lets another gateway take over without waiting for the lease to expire.
     boost::asio::awaitable<void> release();
 
@@ -25,6 +29,11 @@ private:
     store::leader_claim claim_;
     bool is_held_ = false;
     std::chrono::steady_clock::time_point renew_at_;
+    std::chrono::steady_clock::time_point first_failure_; // Of the latest series.
+    std::chrono::steady_clock::time_point last_failure_;
+    // This doubles with each handover, because the cause can affect all gateways, and each new
+    // leader checks all streams.
+    std::chrono::seconds tolerated_failure_{3};
 };
 
 } // namespace streamld::retention
