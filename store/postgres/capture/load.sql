@@ -193,7 +193,7 @@ BEGIN
                 AND convert_to(payload, 'UTF8') IS DISTINCT FROM (SELECT n.payload FROM streamld.capture_newest(%s, page.key) AS n)$query$,
             -- With a constant name, Postgres looks up the stream once instead of once per row.
             CASE WHEN p_spec.is_template THEN 'page.stream' ELSE quote_literal(p_spec.stream) END),
-            CASE WHEN p_limit IS NULL THEN 0 ELSE 16777216 END))
+            CASE WHEN p_limit IS NULL OR current_setting('streamld.queue_only', true) = 'on' THEN 0 ELSE 16777216 END))
     INTO last_key, count
     USING p_after, p_limit;
 END

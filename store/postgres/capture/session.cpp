@@ -13,9 +13,11 @@ constexpr std::chrono::milliseconds blocking_lock_pause{400}; // Writers run fre
 constexpr std::chrono::seconds capture_lock_patience{30};
 constexpr std::chrono::milliseconds command_connect_timeout{10'000};
 
-// A comparison can take long, so it does not take the lock of begin_schema_change.
+// A comparison can take long, so it does not take the lock of begin_schema_change. Behind a
+// pooler, the session can have another client's synchronous_commit.
 constexpr const char* begin_capture_work = R"(
 BEGIN ISOLATION LEVEL READ COMMITTED;
+SET LOCAL synchronous_commit TO DEFAULT;
 SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout'))";
 
 } // namespace
@@ -55,8 +57,10 @@ result capture_session::ask_in_transaction(
 bool capture_session::try_transaction(
     const char* begin, std::chrono::milliseconds lock_timeout, const std::function<void()>& work
 ) {
+    // In a gateway, only the relay appends, because it waits for the check for a restore.
     db_.run_script(
-        std::string(begin) + ";\nSET LOCAL lock_timeout = " + std::to_string(lock_timeout.count())
+        std::string(begin) + ";\nSET LOCAL lock_timeout = " + std::to_string(lock_timeout.count()) +
+        (options_.is_gateway ? ";\nSET LOCAL streamld.queue_only = on" : "")
     );
     try {
         work();
