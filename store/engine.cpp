@@ -69,6 +69,13 @@ boost::asio::awaitable<journal_page> engine::read_journal(journal_request, deadl
     throw error(errc::unavailable, "this engine cannot read across streams");
 }
 
+boost::asio::awaitable<journal_tail>
+engine::follow_journal(journal_request request, deadline_t deadline) {
+    journal_tail tail;
+    tail.page = co_await read_journal(std::move(request), deadline);
+    co_return tail;
+}
+
 boost::asio::awaitable<stream_info> engine::delete_stream(delete_request, deadline_t) {
     throw error(errc::unavailable, "this engine cannot delete streams");
 }

@@ -137,6 +137,13 @@ struct event_page {
     std::vector<std::unique_ptr<char[]>> more_bytes;
 };
 
+/// A page of the journal with some of its events, from the same snapshot.
+struct journal_tail {
+    journal_page page;
+    // By position. Each page has all events of its entry. The engine can omit any page.
+    std::map<std::int64_t, event_page> events = {};
+};
+
 enum class start_kind { live, after, last, snapshot, consumer, oldest, moment };
 
 /// Where a reader begins. `live`: at the head. `oldest`: before the oldest surviving event. `last`:
@@ -563,6 +570,11 @@ public:
     /// starts with that horizon, although it has lost no event.
     virtual boost::asio::awaitable<std::vector<offset_t>>
     deleted_heads(std::vector<std::string> names, deadline_t deadline);
+
+    /// As read_journal(), for a reader that keeps up with the journal. If the entries have only a
+    /// few small events, the engine can return those too, which saves the caller a read.
+    virtual boost::asio::awaitable<journal_tail>
+    follow_journal(journal_request request, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

@@ -138,6 +138,10 @@ public:
         return inner_->read_journal(std::move(request), deadline);
     }
 
+    awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
+        return inner_->follow_journal(std::move(request), deadline);
+    }
+
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
         require_valid(request);
         return inner_->delete_stream(std::move(request), deadline);

@@ -1,5 +1,6 @@
 #include "store/postgres/append_group.hpp"
 
+#include "store/attributed.hpp"
 #include "store/common/refusals.hpp"
 #include "store/postgres/event_columns.hpp"
 #include "store/postgres/libpq/column_arrays.hpp"
@@ -211,6 +212,24 @@ query append_query(
     add_group(call, group);
     call.small(static_cast<std::int32_t>(wait.count()));
     return with_expiries(std::move(call), group);
+}
+
+std::optional<query> append_one_query(const std::vector<const checked_append*>& group) {
+    const append_request& request = group.front()->request;
+    if (group.size() > 1 || request.events.size() != 1 || request.expected_head || request.closes ||
+        request.ttl.count() > 0)
+        return std::nullopt;
+    const new_event& event = request.events.front();
+    const published_content content = as_published(request.content_type, event.payload);
+    if (!content.attributes.empty()) return std::nullopt;
+
+    query call(queries::append_one);
+    call.text(request.stream).text_unless(request.idempotency_key, {});
+    call.bytes(group.front()->fingerprint);
+    event.key ? call.text(*event.key) : call.null(type_oid::text);
+    call.boolean(event.is_snapshot).text_unless(content.content_type, default_content_type);
+    call.bytes(content.payload).allow_prepare();
+    return call;
 }
 
 query append_awaited_query(const std::vector<const checked_append*>& group) {

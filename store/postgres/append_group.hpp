@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <exception>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,11 @@ struct append_answer {
 /// `wait`: how long to wait for the streams' locks. Zero: not at all; held streams are told.
 [[nodiscard]] query
 append_query(const std::vector<const checked_append*>& group, std::chrono::milliseconds wait);
+
+/// A cheaper equivalent of append_query() without a wait, if the group is a single plain event. It
+/// needs the current functions.
+[[nodiscard]] std::optional<query> append_one_query(const std::vector<const checked_append*>& group
+);
 
 /// Waits as queries::await_stream, which goes before it, has left it to do.
 [[nodiscard]] query append_awaited_query(const std::vector<const checked_append*>& group);

@@ -6,6 +6,7 @@
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/rules.hpp"
+#include "store/postgres/sql_files.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <exception>
@@ -16,22 +17,6 @@ namespace streamld::store::postgres {
 namespace {
 
 using boost::asio::awaitable;
-
-// A row for each attribute, and at least one.
-constexpr const char* describe_statement = R"(
-SELECT
-    )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at,
-    a.name, a.value,
-    r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
-    r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after
-FROM (SELECT) AS always
-LEFT JOIN )" STREAMLD_STREAMS R"( AS s ON s.name = $1
-LEFT JOIN LATERAL (
-    SELECT name, value
-    FROM streamld.attribute
-    WHERE stream_id = s.id AND name = ANY ($2)
-) AS a ON true
-LEFT JOIN streamld.retention_rule AS r ON NOT r.is_prefix AND r.name = $1)";
 
 constexpr const char* set_attributes_statement = R"(
 INSERT INTO streamld.attribute (stream_id, name, value)
@@ -103,7 +88,7 @@ awaitable<described_stream> describe_stream(
     array_builder wanted(type_oid::text);
     for (const std::string& name : names)
         if (is_utf8(name) && name.find('\0') == std::string::npos) wanted.add(name);
-    query what(describe_statement);
+    query what(query_file("describe_stream"));
     what.text(stream).array(std::move(wanted));
     const result rows = co_await ask(db, std::move(what), deadline);
     if (rows.is_null(0, 0)) {

@@ -4,6 +4,7 @@
 #include "store/common/silent_observer.hpp"
 #include "store/postgres/blocking_connection.hpp"
 #include "store/postgres/queries.hpp"
+#include "store/postgres/sql_files.hpp"
 
 #include <utility>
 #include <vector>
@@ -22,7 +23,7 @@ std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds pati
     db.run_script(queries::begin);
     db.run_script(queries::lock_epochs);
     const std::string prefix(renewed_epoch_prefix);
-    const result count = db.ask(queries::renew_epochs, {later_than_any, prefix});
+    const result count = db.ask(query_file("renew_epochs"), {later_than_any, prefix});
     db.run_script(queries::commit);
     return count.integer(0, 0);
 }
@@ -32,7 +33,7 @@ renew_epochs_once(connection& db, std::string known, deadline_t until) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
     pipeline.emplace_back(queries::lock_epochs);
-    pipeline.emplace_back(queries::renew_epochs)
+    pipeline.emplace_back(query_file("renew_epochs"))
         .text(known.empty() ? "0" : known)
         .text(renewed_epoch_prefix);
     pipeline.emplace_back(queries::commit);

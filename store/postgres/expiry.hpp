@@ -3,6 +3,7 @@
 // those of engine.hpp on the engine's loop, and throw store::error.
 
 #include "store/postgres/group_commit.hpp"
+#include "store/postgres/libpq/column_arrays.hpp"
 
 #include <string>
 #include <vector>
@@ -13,13 +14,10 @@ namespace streamld::store::postgres {
 [[nodiscard]] query renew_leases_query(const std::vector<lease_request>& requests);
 /// Must precede a trim, which can remove the newer event that has cancelled an expiry.
 void delete_superseded_expiries(std::vector<query>& pipeline, const trim_request& trim);
-/// The same for locked streams. The subquery `trims` returns name, through and keep_latest.
-[[nodiscard]] std::string delete_superseded_expiries_sql(const std::string& trims);
+/// The same after lock_streams.sql. `trims` has `through` and `keep_latest` for each stream.
+[[nodiscard]] query superseded_expiries_query(const column_arrays& trims);
 
 boost::asio::awaitable<expiry_outcome>
 expire_due(connection& db, group_commit::actions tell, std::size_t limit, deadline_t deadline);
-boost::asio::awaitable<bool> abandon_stream(
-    connection& db, group_commit::actions tell, stream_info expected, deadline_t deadline
-);
 
 } // namespace streamld::store::postgres

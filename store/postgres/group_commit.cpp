@@ -58,6 +58,8 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
             .text(group.front()->request.stream);
         pipeline.emplace_back(queries::await_stream);
         pipeline.push_back(append_awaited_query(group));
+    } else if (auto single = append_one_query(group); single && actions_.has_current_functions()) {
+        pipeline.push_back(std::move(*single));
     } else {
         query& append = pipeline.emplace_back(append_query(group, wait));
         // The variant for expiring keys has joins, which need a plan for the size of each group.

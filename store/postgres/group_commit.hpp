@@ -23,6 +23,7 @@ public:
         std::function<void(commit_report, ended_streams)> committed;
         std::function<void()> outcome_unknown; // A commit may have happened: look.
         std::function<void()> server_changed;  // It takes no writes any more, or is going.
+        std::function<bool()> has_current_functions;
     };
 
     group_commit(write_health& health, actions what) : health_(health), actions_(std::move(what)) {}

@@ -1,8 +1,11 @@
 #include "store/postgres/journal.hpp"
 
 #include "store/common/json_text.hpp"
+#include "store/postgres/index_plans.hpp"
+#include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/postgres/table_queries.hpp"
+#include "store/postgres/reader.hpp"
+#include "store/postgres/sql_files.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -17,63 +20,9 @@ using boost::asio::awaitable;
 
 constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
 constexpr std::size_t journal_rows_max = 4096; // In one page.
+constexpr std::int64_t tail_bytes_max = 65536;
 
 constexpr const char* place_statement = "SELECT streamld.assign_positions($1, $2)";
-
-// The last row has the journal's head, epoch and origins. A renewal of the stream epochs changes
-// the journal's epoch by itself, because it may find no stream or precede the triggers of a dump.
-constexpr const char* journal_columns = R"(
-SELECT place, kind, stream, epoch, after, through,
-    CASE WHEN kind IS NULL THEN (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1) END,
-    CASE WHEN kind IS NULL THEN (
-        SELECT left(encode(sha256(convert_to(concat(min(value COLLATE "C"), ' ', max(value COLLATE "C")), 'UTF8')), 'hex'), 16)
-        FROM streamld.meta
-        WHERE key IN ('journal_epoch', 'epochs_renewed')) END,
-    CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END,
-    CASE WHEN kind = 1 THEN (SELECT close_reason FROM )" STREAMLD_STREAMS
-                                        R"( AS s WHERE name = stream) END
-FROM )";
-
-constexpr const char* entries_with_prefix = "streamld.read_journal($1, $2, $3)";
-
-// The same rows for the streams $4 and the prefixes $5. If those match too many streams for a
-// merge, it falls back to the prefix $2. This is not a function, so that it needs no schema update.
-constexpr const char* entries_of_wanted_streams = R"((
-WITH wanted AS MATERIALIZED (
-    SELECT (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1) AS newest, ARRAY(
-        SELECT id
-        FROM (
-            SELECT low, low FROM unnest($4) AS low
-            UNION ALL
-            SELECT low, low || repeat(chr(1114111), 128) FROM unnest($5) AS low
-        ) AS r (low, high)
-        CROSS JOIN LATERAL (
-            SELECT id FROM streamld.stream_identity WHERE name BETWEEN r.low AND r.high
-            UNION ALL
-            SELECT stream_id FROM streamld.deleted_stream WHERE name BETWEEN r.low AND r.high
-            LIMIT 4096
-        ) AS s
-        LIMIT 4096) AS ids
-), merged AS MATERIALIZED (
-    SELECT newest, streamld.merge_positions(ids, $1, newest, $3) AS positions
-    FROM wanted
-    WHERE cardinality(ids) < 4096 AND $3 > 0 AND $1 < newest
-)
-SELECT j.position AS place, j.kind, named.name AS stream, named.epoch, j.after, j.through
-FROM streamld.journal AS j
-CROSS JOIN LATERAL (
-    SELECT s.name, s.epoch FROM streamld.stream AS s WHERE j.kind <> 2 AND s.id = j.stream_id AND s.horizon <= j.through
-    UNION ALL
-    SELECT d.name, '' FROM streamld.deleted_stream AS d WHERE j.kind = 2 AND d.stream_id = j.stream_id
-    LIMIT 1
-) AS named
-WHERE j.position = ANY ((SELECT positions FROM merged)::bigint[])
-UNION ALL
-SELECT coalesce(positions[$3], newest), NULL, NULL, NULL, NULL, NULL FROM merged
-UNION ALL
-SELECT * FROM streamld.read_journal($1, $2, $3) WHERE NOT EXISTS (SELECT FROM merged)
-) AS entries
-ORDER BY place, kind)";
 
 constexpr const char* unplaced_statement = R"(
 SELECT i.name, q.after
@@ -98,16 +47,62 @@ WHERE q.serial BETWEEN (SELECT streamld.first_queued()) AND $2
                                                 R"( AS s WHERE s.id = e.id AND s.horizon > e.after)
     END, $1))";
 
-journal_entry journal_entry_in(const result& rows, int row) {
+/// The columns of read_journal.sql begin at `first`.
+journal_entry journal_entry_in(const result& rows, int row, int first) {
     journal_entry entry;
-    entry.position = rows.integer(row, 0);
-    entry.kind = static_cast<journal_kind>(rows.integer(row, 1));
-    entry.stream = rows.text(row, 2);
-    entry.epoch = rows.text(row, 3);
-    entry.after = rows.integer(row, 4);
-    entry.through = rows.integer(row, 5);
-    entry.is_abandoned = !rows.is_null(row, 9);
+    entry.position = rows.integer(row, first);
+    entry.kind = static_cast<journal_kind>(rows.integer(row, first + 1));
+    entry.stream = rows.text(row, first + 2);
+    entry.epoch = rows.text(row, first + 3);
+    entry.after = rows.integer(row, first + 4);
+    entry.through = rows.integer(row, first + 5);
+    entry.is_abandoned = !rows.is_null(row, first + 6);
     return entry;
+}
+
+/// Returns a page without entries, from the last three columns of the last row.
+journal_page journal_state_in(const result& rows) {
+    journal_page page;
+    page.head = rows.integer(rows.rows() - 1, rows.columns() - 3);
+    page.epoch = rows.text(rows.rows() - 1, rows.columns() - 2);
+    page.origins = rows.text(rows.rows() - 1, rows.columns() - 1);
+    return page;
+}
+
+journal_tail journal_tail_in(const result& rows, std::int64_t after) {
+    constexpr int entry_column = 18;
+    journal_tail tail{journal_state_in(rows)};
+    tail.page.scanned = std::max(tail.page.head, after);
+    for (int first = 0, end = 0; first < rows.rows(); first = end) {
+        journal_entry entry = journal_entry_in(rows, first, entry_column);
+        while (end < rows.rows() && rows.integer(end, entry_column) == entry.position)
+            ++end;
+        if (entry.stream.empty()) continue;
+        const bool has_events = !rows.is_null(first, bounds_columns);
+        if (has_events && end - first == entry.through - entry.after) {
+            event_page& page = tail.events[entry.position];
+            fill_bounds(page.bounds, rows, first, 0);
+            fill_events(page, rows, first, end);
+            page.scanned = entry.through;
+        }
+        tail.page.entries.push_back(std::move(entry));
+    }
+    return tail;
+}
+
+/// Returns no rows if the caller must use the general read, which also reports lasting faults.
+awaitable<result> try_follow(connection& db, query call, deadline_t deadline) {
+    std::vector<query> pipeline;
+    pipeline.emplace_back(queries::begin);
+    pipeline.push_back(std::move(call));
+    pipeline.emplace_back(queries::commit);
+    try {
+        std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
+        co_return std::move(results.at(1));
+    } catch (const postgres_fault& fault) {
+        if (fault.ends_connection() || fault.may_have_committed()) throw;
+    }
+    co_return result();
 }
 
 array_builder valid_names(const std::vector<std::string>& names) {
@@ -125,10 +120,8 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
     std::vector<query> statements;
     // merge_positions() relies on planner settings that read_journal() otherwise provides.
     if (is_narrowed) statements.push_back(index_plans_query());
-    query& what = statements.emplace_back(
-        std::string(journal_columns) +
-        (is_narrowed ? entries_of_wanted_streams : entries_with_prefix)
-    );
+    query& what =
+        statements.emplace_back(query_file("read_journal", is_narrowed ? ":is_narrowed" : ""));
     what.integer(request.after).text(request.prefix);
     what.integer(static_cast<std::int64_t>(entries_max)).allow_prepare();
     if (is_narrowed)
@@ -136,12 +129,9 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
     const std::vector<result> results = co_await db.exchange(std::move(statements), deadline);
     const result& rows = results.back();
     const int last = rows.rows() - 1;
-    journal_page page;
-    page.epoch = rows.text(last, 7);
-    page.origins = rows.text(last, 8);
-    page.head = rows.integer(last, 6);
+    journal_page page = journal_state_in(rows);
     for (int row = 0; row < last; ++row)
-        page.entries.push_back(journal_entry_in(rows, row));
+        page.entries.push_back(journal_entry_in(rows, row, 0));
     page.scanned = rows.integer(last, 0);
     co_return page;
 }
@@ -174,7 +164,7 @@ read_with_unplaced(connection& db, journal_request request, deadline_t deadline)
 
 awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
     query call(place_statement);
-    call.integer(placed_rows_max).boolean(waits);
+    call.integer(placed_rows_max).boolean(waits).allow_prepare();
     const result rows = co_await write_patiently(db, std::move(call), deadline);
     const std::int64_t placed = rows.integer(0, 0);
     if (placed < 0) co_return placing::hindered;
@@ -198,6 +188,26 @@ awaitable<journal_page> journal_reader::read(journal_request request, deadline_t
         co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);
     co_return page;
+}
+
+awaitable<journal_tail> journal_reader::follow(journal_request request, deadline_t deadline) {
+    result rows;
+    if (restores_.has_current_functions() && request.prefix.empty() && request.entries_max > 0) {
+        query call("SELECT * FROM streamld.follow_journal($1, $2, $3)");
+        call.integer(request.after)
+            .integer(as_limit(std::min(request.entries_max, journal_rows_max)));
+        call.integer(tail_bytes_max).allow_prepare();
+        auto work = [&](connection& db) { return try_follow(db, call, deadline); };
+        rows = co_await lane_.run_on<result>(callers_, work, deadline, caller_lane::read_tries);
+    }
+    journal_tail tail;
+    if (rows.rows() == 0) {
+        tail.page = co_await read(std::move(request), deadline);
+    } else {
+        tail = journal_tail_in(rows, request.after);
+        restores_.observe_journal(tail.page.head);
+    }
+    co_return tail;
 }
 
 awaitable<journal_page> journal_reader::read_only(journal_request request, deadline_t deadline) {

@@ -30,6 +30,9 @@ public:
     /// The same for a read-only engine, which relies on other engines to assign positions.
     boost::asio::awaitable<journal_page> read_only(journal_request request, deadline_t deadline);
 
+    /// As read(), in one call if the reader is near the journal's end.
+    boost::asio::awaitable<journal_tail> follow(journal_request request, deadline_t deadline);
+
 private:
     boost::asio::awaitable<void> take_step(deadline_t deadline);
 

@@ -1,7 +1,6 @@
 #pragma once
-// Events as callers read them: pages, the newest of each key, the sizes of payloads. Each function
-// is one statement, so bounds and events are of one snapshot. The engine's loop; throws
-// store::error. Arguments are owned by the coroutine.
+// Reads pages of events, and the newest event of each key. Each read is one statement, so bounds
+// and events come from one snapshot. Runs on the engine's loop, and throws store::error.
 
 #include "store/postgres/libpq/connection.hpp"
 
@@ -11,15 +10,14 @@
 
 namespace streamld::store::postgres {
 
-/// A sparse request needs read_pages(), because read_page() reads only untrimmed ranges.
-[[nodiscard]] bool is_sparse(const read_request& request) noexcept;
+/// The statement of read_pages() for requests without `offsets` or `includes_kept`.
+[[nodiscard]] query pages_query(const std::vector<read_request>& requests, std::size_t bytes_max);
 
-boost::asio::awaitable<event_page>
-read_page(connection& db, read_request request, deadline_t deadline);
+/// Parses one page of its result. The row `last` has the bounds, and the others have the events.
+[[nodiscard]] event_page page_in(const result& rows, int first, int last);
 
-/// The two halves of read_page(), for who sends the statement in a transaction.
-[[nodiscard]] query page_query(const read_request& request);
-[[nodiscard]] event_page page_of(const result& rows, const read_request& request);
+/// Copies the events in the rows from `first` to before `end`.
+void fill_events(event_page& page, const result& rows, int first, int end);
 
 /// As engine::read_many().
 boost::asio::awaitable<std::vector<event_page>> read_pages(
@@ -28,10 +26,6 @@ boost::asio::awaitable<std::vector<event_page>> read_pages(
 
 boost::asio::awaitable<latest_offsets>
 find_latest(connection& db, latest_request request, deadline_t deadline);
-
-boost::asio::awaitable<std::vector<std::uint32_t>> read_payload_sizes(
-    connection& db, std::string stream, offset_t after, offset_t through, deadline_t deadline
-);
 
 boost::asio::awaitable<std::optional<recorded_publish>>
 read_publish(connection& db, std::string stream, std::string key, deadline_t deadline);

@@ -121,6 +121,14 @@ public:
         return loop_.run<journal_page>(std::move(work));
     }
 
+    awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
+        if (is_read_only()) return engine::follow_journal(std::move(request), deadline);
+        auto work = [this, request = std::move(request), deadline] {
+            return journal_.follow(request, deadline);
+        };
+        return loop_.run<journal_tail>(std::move(work));
+    }
+
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
         return lane_.run_read<&read_publish>(deadline, std::move(stream), std::move(key));
@@ -129,7 +137,9 @@ public:
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {
-        return lane_.run_read<&read_payload_sizes>(deadline, std::move(stream), after, through);
+        std::vector<size_request> single(1, {std::move(stream), after, through});
+        size_lists sizes = co_await read_sizes(std::move(single), deadline);
+        co_return std::move(sizes.front());
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
@@ -328,7 +338,11 @@ public:
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
-        return lane_.run_write<&abandon_stream>(deadline, actions(false), std::move(expected));
+        std::vector<retention_action> single(1);
+        single.front().expected = std::move(expected);
+        single.front().closes = true;
+        const auto results = co_await apply(std::move(single), lock_policy::wait, deadline);
+        co_return results.front().is_closed;
     }
 
     awaitable<void>
@@ -380,6 +394,7 @@ private:
         };
         what.outcome_unknown = [this] { watcher_.poke(); };
         what.server_changed = [this] { renew_pools(); };
+        what.has_current_functions = [this] { return watcher_.restores().has_current_functions(); };
         return what;
     }
 
@@ -403,7 +418,9 @@ private:
     awaitable<std::vector<retention_result>> apply_and_report(
         connection& db, std::vector<retention_action> batch, lock_policy locks, deadline_t deadline
     ) {
-        applied_batch applied = co_await apply_retention(db, std::move(batch), locks, deadline);
+        const bool is_current = watcher_.restores().has_current_functions();
+        applied_batch applied =
+            co_await apply_retention(db, std::move(batch), locks, is_current, deadline);
         if (!applied.closed.empty()) actions(false).committed({}, std::move(applied.closed));
         for (const deleted_life& gone : applied.deleted)
             report_deletion(gone);

@@ -15,7 +15,10 @@ inline constexpr const char* append = R"(
 SELECT status, first, last, created_at_ms, head, epoch
 FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16))";
 
-// The same, for use after await_stream.
+inline constexpr const char* append_one =
+    "SELECT * FROM streamld.append_event($1, $2, $3, $4, $5, $6, $7)";
+
+// As `append`, for use after await_stream.
 inline constexpr const char* append_awaited = R"(
 SELECT status, first, last, created_at_ms, head, epoch
 FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15,
@@ -95,38 +98,6 @@ SELECT )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at, s.name
 FROM )" STREAMLD_STREAMS R"( AS s
 WHERE s.name = ANY ($1)
 ORDER BY s.name)";
-
-// For each of the moments $2 (milliseconds) the first event that is not older. All are halved
-// together: `older` is the horizon or an event that is older, `first` one that is not, or head + 1.
-inline constexpr const char* find_moments = R"(
-WITH RECURSIVE asked AS (
-    SELECT *
-    FROM )" STREAMLD_STREAMS R"( AS s
-    WHERE name = $1
-), halves (place, moment, older, first) AS (
-    SELECT m.place, m.moment, a.horizon, a.head + 1
-    FROM asked AS a
-    CROSS JOIN unnest($2::bigint[]) WITH ORDINALITY AS m (moment, place)
-    UNION ALL
-    SELECT
-        s.place,
-        s.moment,
-        CASE WHEN coalesce(e.moment < s.moment, true) THEN h.middle ELSE s.older END,
-        CASE WHEN coalesce(e.moment < s.moment, true) THEN s.first ELSE h.middle END
-    FROM halves AS s
-    CROSS JOIN asked AS a
-    CROSS JOIN LATERAL (SELECT (s.older + s.first) / 2 AS middle) AS h
-    LEFT JOIN LATERAL (
-        SELECT created_at * 1000 + coalesce(millisecond, 0) AS moment
-        FROM streamld.event
-        WHERE stream_id = a.id AND sequence = h.middle
-    ) AS e ON true
-    WHERE s.first - s.older > 1
-)
-SELECT )" STREAMLD_BOUNDS R"(, h.first
-FROM asked AS s
-LEFT JOIN halves AS h ON h.first - h.older = 1
-ORDER BY h.place)";
 
 // The last $2 matching events' oldest: where `last=` with a key begins.
 inline constexpr const char* nth_last_of_key = R"(
@@ -228,29 +199,6 @@ SET value = excluded.value)";
 
 // One renewal of the epochs at a time; whoever waited sees in the next statement what was done.
 inline constexpr const char* lock_epochs = "SELECT pg_advisory_xact_lock(1400130628, -2)";
-
-// Renews every stream's epoch, unless another process has done so since the renewal $1, and counts
-// the streams. `meta` keeps the ID of the transaction that did it. A row that a dump brought was
-// written by a different transaction, and does not count.
-inline constexpr const char* renew_epochs = R"(
-WITH noted AS (
-    INSERT INTO streamld.meta (key, value)
-    SELECT 'epochs_renewed', pg_current_xact_id()::text
-    WHERE NOT EXISTS (
-        SELECT 1
-        FROM streamld.meta
-        WHERE CASE WHEN key = 'epochs_renewed' THEN xmin = value::xid8::xid AND value::xid8 > $1::text::xid8 END)
-    ON CONFLICT (key) DO UPDATE
-    SET value = excluded.value
-    RETURNING key
-), renewed AS (
-    UPDATE streamld.stream_identity
-    SET epoch = $2 || left(replace(gen_random_uuid()::text, '-', ''), 10)
-    WHERE EXISTS (SELECT 1 FROM noted)
-    RETURNING id
-)
-SELECT count(*), pg_notify('streamld', '*')
-FROM renewed)";
 
 // For the transaction under way only. How long a statement may take is ours to say, whatever the
 // role's default is.

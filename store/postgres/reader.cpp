@@ -2,6 +2,7 @@
 
 #include "store/common/refusals.hpp"
 #include "store/postgres/queries.hpp"
+#include "store/postgres/sql_files.hpp"
 
 #include <algorithm>
 
@@ -10,15 +11,6 @@ namespace streamld::store::postgres {
 namespace {
 
 using boost::asio::awaitable;
-
-/// Null where every key will do.
-void add_key(query& to, const std::string& key) {
-    if (key.empty()) {
-        to.null(type_oid::text);
-    } else {
-        to.text(key);
-    }
-}
 
 } // namespace
 
@@ -48,7 +40,7 @@ awaitable<found_moments> find_moments(
     array_builder wanted(type_oid::int8);
     for (const std::int64_t moment : moments)
         wanted.add(moment);
-    query what(queries::find_moments);
+    query what(query_file("find_moments"));
     what.text(stream).array(std::move(wanted));
     const result rows = co_await ask(db, std::move(what), deadline);
     found_moments found;
@@ -88,8 +80,7 @@ query start_query(const std::string& stream, const start_point& start, const std
     }
     if (start.kind == start_kind::snapshot) {
         query what(queries::newest_snapshot);
-        what.text(stream);
-        add_key(what, key);
+        what.text(stream).text_unless(key, {});
         return what;
     }
     if (start.kind == start_kind::consumer) {

@@ -1,8 +1,10 @@
 #include "store/postgres/restore_detector.hpp"
 
 #include "store/postgres/epochs.hpp"
+#include "store/postgres/queries.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/postgres/sequence_repair.hpp"
+#include "store/postgres/sql_files.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -21,25 +23,6 @@ constexpr std::size_t observed_streams_max = 16384;
 // Allows for a clock that is being adjusted. A failover takes longer than this.
 constexpr std::int64_t clock_tolerance_ms = 100;
 
-constexpr const char* select_state = R"(
-SELECT
-    concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery(),
-        pg_relation_filenode('streamld.stream_head')),
-    'streamld.stream_head'::regclass::oid::text,
-    max(value) FILTER (WHERE key = 'epochs_renewed'),
-    max(value) FILTER (WHERE key = 'journal_epoch'),
-    max(value) FILTER (WHERE key = 'timeline'),
-    pg_is_in_recovery(),
-    count(*) FILTER (WHERE key = 'schema_version') > 0,
-    (SELECT min(id) FROM streamld.stream_identity) IS NOT NULL,
-    NOT current_setting('transaction_read_only')::boolean AND has_table_privilege('streamld.meta', 'UPDATE'),
-    current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
-    (extract(epoch FROM clock_timestamp()) * 1000)::bigint,
-    coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1),
-    CASE WHEN pg_is_in_recovery() THEN (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000)::bigint END
-FROM streamld.meta
-WHERE key IN ('epochs_renewed', 'journal_epoch', 'timeline', 'schema_version'))";
-
 // The name of a WAL file begins with its timeline. pg_control_checkpoint() reports a new timeline
 // only after the next checkpoint.
 constexpr const char* select_timeline = R"(
@@ -51,26 +34,6 @@ INSERT INTO streamld.meta (key, value)
 VALUES ('timeline', $1)
 ON CONFLICT (key) DO UPDATE
 SET value = excluded.value)";
-
-// Finds a stream in $1 that lacks its event in $2 or its end in $3, or whose event was written
-// after the time $4. The latter is a different event with the same number. A mirror rewinds its
-// copies on purpose, and leaves a row in `meta` when it does.
-// $5 has an earlier time for each stream, which does not apply to a copy's foreign timestamps.
-constexpr const char* find_missing_event = R"(
-SELECT 1
-FROM unnest($1, $2, $3, $5) AS k (name, head, has_ended, written_by)
-LEFT JOIN streamld.stream AS s ON s.name = k.name
-WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head)
-    AND NOT EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'deleted_copy:' || k.name)
-    AND (coalesce(s.head, 0) < k.head
-        OR (k.has_ended AND k.head > 0 AND NOT EXISTS (
-            SELECT 1 FROM streamld.stream_head AS h WHERE h.stream_id = s.id AND h.head = k.head AND h.is_closed))
-        OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
-            FROM streamld.event AS e
-            WHERE e.stream_id = s.id AND e.sequence = k.head) > coalesce(
-                (SELECT $4 FROM streamld.attribute AS a WHERE a.stream_id = s.id AND a.name = 'streamld.mirrored'),
-                k.written_by))
-LIMIT 1)";
 
 /// Timelines of different clusters, as before and after pg_upgrade, cannot be compared.
 bool is_other_timeline_of_same_cluster(std::string_view recorded, std::string_view current) {
@@ -163,9 +126,14 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
 
 awaitable<restore_detector::database_state>
 restore_detector::read_state(connection& db, deadline_t until) {
-    // A separate statement, because select_state fails on some stores in format 1.
-    query select_version("SELECT value FROM streamld.meta WHERE key = 'schema_version'");
+    // A separate statement, because the next one fails on some stores in format 1.
+    query select_version(
+        std::string("SELECT value, (") + queries::find_revision +
+        ") FROM streamld.meta WHERE key = 'schema_version'"
+    );
+    select_version.allow_prepare();
     const result version = co_await ask(db, std::move(select_version), until);
+    has_current_functions_ = version.rows() > 0 && version.integer(0, 1) >= current_revision();
     if (version.rows() > 0 && version.text(0, 0) != std::to_string(current_format))
         throw error(
             errc::foreign,
@@ -173,7 +141,8 @@ restore_detector::read_state(connection& db, deadline_t until) {
                 "; if you have restored an older dump, run `streamld migrate`"
         );
 
-    query select(select_state);
+    query select(query_file("database_state"));
+    select.allow_prepare();
     database_state state;
     state.requested_at = std::chrono::steady_clock::now();
     const result row = co_await ask(db, std::move(select), until);
@@ -268,7 +237,7 @@ awaitable<bool> restore_detector::lacks_observed_events(
             !is_same_standby && known_->replayed_time_ms && head.since < known_->requested_at;
         times.add(was_replayed ? *known_->replayed_time_ms + clock_tolerance_ms : written_by_ms);
     }
-    query find(find_missing_event);
+    query find(query_file("find_missing_event"));
     find.array(std::move(streams)).array(std::move(heads)).array(std::move(ends));
     find.integer(written_by_ms).array(std::move(times));
     const result missing = co_await ask(db, std::move(find), until);

@@ -67,6 +67,10 @@ public:
     /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.
     void require_no_loss() const;
 
+    /// True if the store has this program's revision or a later one, which a restore can undo.
+    /// Otherwise, the engine may call only the functions that every store in format 2 has.
+    [[nodiscard]] bool has_current_functions() const noexcept { return has_current_functions_; }
+
 private:
     struct observed_head {
         std::pair<offset_t, bool> state; // As in observe().
@@ -119,6 +123,7 @@ private:
     std::optional<restore_cause> pending_loss_; // Stays set until the epochs are renewed.
     std::optional<restore_cause> awaited_loss_; // Only the primary can resolve it.
     bool awaits_promotion_ = false;
+    bool has_current_functions_ = false;
     bool has_warned_ = false;
 };
 

@@ -7,12 +7,6 @@
 
 namespace streamld::store::postgres {
 
-/// Makes the transaction use index lookups whatever the statistics say, as the schema's functions
-/// do. The estimated cost of a batch would also trigger JIT compilation.
-inline constexpr const char* force_index_scans = R"(
-SELECT set_config(name, 'off', true)
-FROM unnest(ARRAY['enable_seqscan', 'enable_bitmapscan', 'enable_sort', 'jit']) AS name)";
-
 boost::asio::awaitable<std::vector<retention_state>> inspect_streams(
     connection& db, std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline
 );

@@ -1,9 +1,10 @@
 #include "store/postgres/retention_writes.hpp"
 
 #include "store/postgres/expiry.hpp"
+#include "store/postgres/index_plans.hpp"
 #include "store/postgres/libpq/column_arrays.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/postgres/retention_reads.hpp"
+#include "store/postgres/sql_files.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -20,26 +21,6 @@ constexpr std::chrono::milliseconds batch_lock_timeout{100};
 
 namespace retention_sql {
 
-// Saves the ID of each locked stream, or NULL, for the later statements of the transaction.
-// Returns the indexes of the skipped streams.
-constexpr const char* lock = R"(
-WITH attempt AS MATERIALIZED (
-    SELECT u.place, (
-        SELECT stream_id
-        FROM streamld.stream_head
-        WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = u.name AND epoch = u.epoch)
-        ORDER BY generation DESC
-        LIMIT 1
-        FOR NO KEY UPDATE SKIP LOCKED) AS id
-    FROM unnest($1, $2) WITH ORDINALITY AS u (name, epoch, place)
-)
-SELECT unnest(skipped)
-FROM (
-    SELECT array_agg(place - 1) FILTER (WHERE id IS NULL) AS skipped,
-        set_config('streamld.locked_ids', array_agg(id ORDER BY place)::text, true)
-    FROM attempt
-) AS saved)";
-
 // Precedes each of the following statements. It selects the actions whose streams are locked.
 constexpr const char* with_actions = R"(
 WITH action AS MATERIALIZED (
@@ -49,9 +30,12 @@ WITH action AS MATERIALIZED (
     WHERE id IS NOT NULL
 ))";
 
-constexpr const char* trims = "(SELECT * FROM action WHERE through IS NOT NULL OFFSET 0)";
-
 constexpr const char* trim = R"(
+SELECT place - 1, removed, horizon
+FROM streamld.trim_streams(current_setting('streamld.locked_ids')::bigint[], $3, $4, $5, $6))";
+
+// The same for a store that lacks the current functions.
+constexpr const char* trim_each = R"(
 SELECT a.place - 1, t.removed, t.horizon
 FROM (SELECT * FROM action WHERE through IS NOT NULL OFFSET 0) AS a
 CROSS JOIN streamld.trim_stream(a.name, a.through, false, a.has_guard, NULL, a.keep_latest, a.tombstone_age) AS t
@@ -95,25 +79,11 @@ SELECT $1, '1'
 FROM streamld.require_schema()
 ON CONFLICT (key) DO NOTHING)";
 
-// A lease is a row, because a pooler does not preserve session locks. Its value is the owner and
-// the expiry time. A time in the distant future means that the server's clock was set back. A
-// failed claim normally writes nothing, and two simultaneous claims cannot both succeed.
-constexpr const char* claim = R"(
-WITH seen AS (
-    SELECT value, split_part(value, ' ', 1) AS owner,
-        split_part(value, ' ', 2)::bigint - date_part('epoch', now()) * 1000 AS remaining
-    FROM streamld.meta
-    WHERE key = $1
-)
-INSERT INTO streamld.meta AS m (key, value)
-SELECT $1, $2 || ' ' || floor(date_part('epoch', now()) * 1000 + $3)::bigint
-FROM streamld.require_schema(), set_config('synchronous_commit', 'local', true) AS local_commit
-WHERE NOT EXISTS (SELECT 1 FROM seen WHERE owner <> $2 AND remaining BETWEEN 0 AND 10000)
-ON CONFLICT (key) DO UPDATE
-SET value = excluded.value
-WHERE m.value = (SELECT value FROM seen))";
-
 } // namespace retention_sql
+
+std::optional<offset_t> trimmed_through(const retention_action& action) {
+    return action.trim ? std::optional(action.trim->through) : std::nullopt;
+}
 
 column_arrays action_columns(const std::vector<retention_action>& actions) {
     constexpr auto number = type_oid::int8;
@@ -124,7 +94,7 @@ column_arrays action_columns(const std::vector<retention_action>& actions) {
         rows.add_row(
             action.expected.stream,
             action.expected.bounds.head,
-            trim ? std::optional(trim->through) : std::nullopt,
+            trimmed_through(action),
             trim ? trim->guard_consumers : action.guards_deletion,
             trim && trim->keep_latest,
             trim ? trim->tombstone_age : default_tombstone_age,
@@ -151,7 +121,7 @@ begin_batch(const std::vector<retention_action>& actions, lock_policy locks, dea
     const bool waits = locks == lock_policy::wait;
     auto statements =
         begin_patiently(waits ? deadline : std::chrono::steady_clock::now() + batch_lock_timeout);
-    statements.emplace_back(force_index_scans);
+    statements.push_back(index_plans_query());
     column_arrays streams{type_oid::text, type_oid::text};
     for (const retention_action& action : actions) {
         const stream_info& stream = action.expected;
@@ -160,11 +130,15 @@ begin_batch(const std::vector<retention_action>& actions, lock_policy locks, dea
             statements.emplace_back("SELECT FROM streamld.lock_stream($1)").text(stream.stream);
     }
     const auto skipped = statements.size();
-    statements.push_back(streams.to_query(retention_sql::lock));
+    statements.push_back(streams.to_query(query_file("lock_streams")));
     return {std::move(statements), skipped};
 }
 
-void add_changes(batch_pipeline& pipeline, const std::vector<retention_action>& actions) {
+void add_changes(
+    batch_pipeline& pipeline,
+    const std::vector<retention_action>& actions,
+    bool has_current_functions
+) {
     const auto columns = action_columns(actions);
     const auto add = [&](const std::string& sql) {
         pipeline.statements.push_back(columns.to_query(retention_sql::with_actions + sql));
@@ -184,8 +158,12 @@ void add_changes(batch_pipeline& pipeline, const std::vector<retention_action>& 
         pipeline.closed = add(std::string(retention_sql::with_silent) + retention_sql::close);
     }
     if (has_any(&retention_action::trim)) {
-        add(delete_superseded_expiries_sql(retention_sql::trims));
-        pipeline.trimmed = add(retention_sql::trim);
+        column_arrays trims{type_oid::int8, type_oid::boolean};
+        for (const retention_action& action : actions)
+            trims.add_row(trimmed_through(action), action.trim && action.trim->keep_latest);
+        pipeline.statements.push_back(superseded_expiries_query(trims));
+        pipeline.trimmed =
+            add(has_current_functions ? retention_sql::trim : retention_sql::trim_each);
     }
     if (has_any(&retention_action::deletes)) pipeline.deleted = add(retention_sql::remove);
 }
@@ -225,11 +203,17 @@ applied_batch collect_results(
 } // namespace
 
 awaitable<applied_batch> apply_retention(
-    connection& db, std::vector<retention_action> actions, lock_policy locks, deadline_t deadline
+    connection& db,
+    std::vector<retention_action> actions,
+    lock_policy locks,
+    bool has_current_functions,
+    deadline_t deadline
 ) {
     batch_pipeline pipeline = begin_batch(actions, locks, deadline);
-    add_changes(pipeline, actions);
+    add_changes(pipeline, actions, has_current_functions);
     pipeline.statements.emplace_back(queries::commit);
+    for (query& statement : pipeline.statements)
+        statement.allow_prepare();
     const auto results = co_await db.exchange(std::move(pipeline.statements), deadline);
     co_return collect_results(pipeline, results, actions);
 }
@@ -243,10 +227,11 @@ query protect_stream_query(const std::string& stream) {
 awaitable<bool> claim_retention_lease(connection& db, leader_claim claim, deadline_t deadline) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
-    query& upsert = pipeline.emplace_back(retention_sql::claim);
+    query& upsert = pipeline.emplace_back(query_file("claim_lease"));
     upsert.text("retention_leader:" + claim.group)
         .text(claim.owner)
-        .integer(claim.duration.count());
+        .integer(claim.duration.count())
+        .allow_prepare();
     pipeline.emplace_back(queries::commit);
     const auto results = co_await db.exchange(std::move(pipeline), deadline);
     co_return results.at(1).affected() > 0;

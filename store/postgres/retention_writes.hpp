@@ -16,7 +16,11 @@ struct applied_batch {
 };
 
 boost::asio::awaitable<applied_batch> apply_retention(
-    connection& db, std::vector<retention_action> actions, lock_policy locks, deadline_t deadline
+    connection& db,
+    std::vector<retention_action> actions,
+    lock_policy locks,
+    bool has_current_functions,
+    deadline_t deadline
 );
 
 [[nodiscard]] query protect_stream_query(const std::string& stream);

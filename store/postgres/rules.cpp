@@ -118,6 +118,7 @@ boost::asio::awaitable<std::optional<schema_rules>>
 read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline) {
 
     query sum(schemas_version_statement);
+    sum.allow_prepare();
     const result version = co_await ask(db, std::move(sum), deadline);
     if (known_version == version.integer(0, 0)) co_return std::nullopt;
     query all(schemas_statement);

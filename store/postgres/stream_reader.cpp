@@ -10,14 +10,6 @@ namespace streamld::store::postgres {
 
 using boost::asio::awaitable;
 
-awaitable<event_page>
-stream_reader::read_one(connection& db, read_request request, deadline_t deadline) {
-    const std::string stream = request.stream;
-    event_page page = co_await read_page(db, std::move(request), deadline);
-    restores_.observe(stream, page.bounds.head, page.bounds.is_closed);
-    co_return page;
-}
-
 awaitable<std::vector<event_page>> stream_reader::read_several(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
@@ -28,18 +20,9 @@ awaitable<std::vector<event_page>> stream_reader::read_several(
 }
 
 awaitable<event_page> stream_reader::read(read_request request, deadline_t deadline) {
-    if (is_sparse(request)) {
-        std::vector<read_request> one(1, request);
-        auto pages = co_await read_together(std::move(one), request.bytes_max, deadline);
-        co_return std::move(pages.at(0));
-    }
-    const std::string stream = request.stream;
-    auto work = [this, request = std::move(request), deadline](connection& db) {
-        return read_one(db, request, deadline);
-    };
-    event_page page = co_await lane_.look_up<event_page>(std::move(work), deadline);
-    if (!page.bounds.exists) page.bounds = co_await missing(stream, deadline);
-    co_return page;
+    std::vector<read_request> single(1, request);
+    auto pages = co_await read_together(std::move(single), request.bytes_max, deadline);
+    co_return std::move(pages.at(0));
 }
 
 awaitable<std::vector<event_page>> stream_reader::read_together(

@@ -31,8 +31,6 @@ public:
 
 private:
     // These two run on the engine's loop, and tell the restore detector what the readers get.
-    boost::asio::awaitable<event_page>
-    read_one(connection& db, read_request request, deadline_t deadline);
     boost::asio::awaitable<std::vector<event_page>> read_several(
         connection& db,
         std::vector<read_request> requests,

@@ -1,6 +1,6 @@
 #pragma once
-// The statements that find and read the rows of tables. They are not functions of the schema,
-// because a gateway with a restricted role must be able to run them on an older store. Any thread.
+// The calls that find and read the rows of tables. They need the settings of index_plans.hpp. Any
+// thread.
 
 #include "store/engine.hpp"
 #include "store/postgres/libpq/query.hpp"
@@ -8,10 +8,6 @@
 #include <vector>
 
 namespace streamld::store::postgres {
-
-/// Must precede each of the other queries in its transaction. It makes them use the indexes
-/// whatever the statistics say, and lets a session plan them only once.
-[[nodiscard]] query index_plans_query();
 
 /// Extends a call of streamld.read_pages() to requests with `offsets`, `includes_kept` or
 /// `table_keys_max`. It keeps the call's seven parameters and the form of its result.

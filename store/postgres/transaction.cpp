@@ -84,9 +84,10 @@ public:
 
     awaitable<event_page> read(read_request request) {
         std::vector<query> call;
-        call.push_back(page_query(request));
+        const std::vector<read_request> single(1, request);
+        call.push_back(pages_query(single, request.bytes_max));
         const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
-        co_return page_of(rows.at(0), request);
+        co_return page_in(rows.at(0), 0, rows.at(0).rows() - 1);
     }
 
     // A statement that fails takes back only itself, as on SQLite.

@@ -27,6 +27,7 @@ milliseconds lock_patience(deadline_t deadline) {
 
 std::vector<query> patiently(query what, deadline_t deadline) {
     std::vector<query> pipeline = begin_patiently(deadline);
+    pipeline.back().allow_prepare();
     pipeline.push_back(std::move(what));
     pipeline.emplace_back(queries::commit);
     return pipeline;
@@ -59,7 +60,7 @@ awaitable<result> write_patiently(connection& db, query what, deadline_t deadlin
 awaitable<result> write_locally(connection& db, query rows, deadline_t until) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(queries::commit_locally);
+    pipeline.emplace_back(queries::commit_locally).allow_prepare();
     pipeline.push_back(std::move(rows));
     pipeline.emplace_back(queries::commit);
     std::vector<result> results = co_await db.exchange(std::move(pipeline), until);

@@ -34,7 +34,7 @@ public:
     }
 
     /// Adds the statement unless there are no rows.
-    void append_query(std::vector<query>& to, const char* sql) const {
+    void append_query(std::vector<query>& to, const std::string& sql) const {
         if (columns_.front().size() > 0) to.push_back(to_query(sql));
     }
 

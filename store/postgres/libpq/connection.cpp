@@ -89,6 +89,10 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
         queries.emplace(queries.begin() + 1, own_durability);
         queries.emplace(queries.begin() + 2, own_warnings);
     }
+    if (is_begin && is_commit && std::ranges::any_of(queries, &query::may_prepare)) {
+        queries.front().allow_prepare();
+        queries.back().allow_prepare();
+    }
     for (const query& next : queries)
         if (!may_share_session_ && pipeline_->should_prepare(next))
             co_await pipeline_->prepare(next, deadline);

@@ -85,6 +85,11 @@ public:
     query& null(type_oid type) &;
     query& inferred(std::string_view value) &; // As text; the server decides the type.
 
+    /// Binds NULL instead if the text equals `null_text`.
+    query& text_unless(std::string_view value, std::string_view null_text) & {
+        return value == null_text ? null(type_oid::text) : text(value);
+    }
+
     /// Lets the connection keep the statement prepared. Its text and parameter types must be
     /// constant, and its pipeline must be one whole transaction, because it may be sent twice.
     query& allow_prepare() & noexcept {
