@@ -137,6 +137,7 @@ std::shared_ptr<journal_round> journal_follower::begin_round() {
 boost::asio::awaitable<void> journal_follower::read_round(journal_round& round) {
     slice_request wanted{round.from};
     wanted.is_wanted = [this](std::string_view stream) { return has_feed(stream); };
+    wanted.prefetches = !round.from.place.is_inside_entry();
     journal_slice slice;
     auto entries = co_await read_entries(engine_, limits_, wanted, slice);
     round.head.epoch = slice.epoch;

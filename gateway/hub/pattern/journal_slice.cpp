@@ -72,6 +72,19 @@ boost::asio::awaitable<void> skip_to_key(
     }
 }
 
+/// Returns the pages of the entries that name events, up to the first one that is missing.
+std::vector<store::event_page>
+take_prefetched(journal_slice& slice, const std::vector<store::journal_entry>& entries) {
+    std::vector<store::event_page> pages;
+    for (const store::journal_entry& entry : entries) {
+        if (!names_events(entry)) continue;
+        const auto found = slice.prefetched.find(entry.position);
+        if (found == slice.prefetched.end()) break;
+        pages.push_back(std::move(found->second));
+    }
+    return pages;
+}
+
 /// Puts entries and pages together, up to the first event that was not read.
 void join_pieces(
     journal_slice& slice,
@@ -127,7 +140,14 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
             (range.is_prefix ? request.wanted_prefixes : request.wanted_streams)
                 .push_back(range.text);
     request.entries_max = wanted.from.epoch.empty() || ranges.empty() ? 0 : limits.page_events_max;
-    auto journal = co_await log.read_journal(std::move(request), read_deadline(limits));
+    store::journal_page journal;
+    if (wanted.prefetches) {
+        auto tail = co_await log.follow_journal(std::move(request), read_deadline(limits));
+        journal = std::move(tail.page);
+        slice.prefetched = std::move(tail.events);
+    } else {
+        journal = co_await log.read_journal(std::move(request), read_deadline(limits));
+    }
     if (ranges.empty()) journal.scanned = journal.head;
 
     slice.epoch = journal.epoch;
@@ -171,8 +191,8 @@ boost::asio::awaitable<void> read_pieces(
     std::vector<store::read_request> reads,
     journal_slice& slice
 ) {
-    std::vector<store::event_page> pages;
-    if (!reads.empty())
+    std::vector<store::event_page> pages = take_prefetched(slice, entries);
+    if (pages.size() < reads.size())
         pages =
             co_await log.read_many(std::move(reads), limits.page_bytes_max, read_deadline(limits));
     join_pieces(slice, std::move(entries), std::move(pages));

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,8 @@ struct journal_slice {
     std::vector<piece> pieces;
     // A deletion or restore during the read has removed some of its events.
     bool is_outdated = false;
+    // Events that read_entries() has received for read_pieces(); see store::journal_tail.
+    std::map<std::int64_t, store::event_page> prefetched;
 };
 
 using stream_predicate = std::function<bool(std::string_view stream)>;
@@ -54,6 +57,7 @@ struct slice_request {
     std::int64_t through = store::offset_max; // The last entry to read.
     const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
     std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
+    bool prefetches = false; // Only for a reader that wants whole entries near the head.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.
