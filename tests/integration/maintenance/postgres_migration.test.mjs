@@ -7,14 +7,13 @@
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { logs, succeeds } from "../../support/mirrors.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
-import { binaries, freshDatabase, psql, psqlOk, SqlSession } from "../../support/postgres.mjs";
-import { run } from "../../support/process.mjs";
+import { psql, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { asGateway, createDatabase, dump, schemaOf } from "../../support/postgres_schema.mjs";
 import { needsCommand } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -26,14 +25,6 @@ const [initial, ...additions] = readdirSync(folder)
   .map(read);
 const printedSql = async (flag) => (await runToEnd(["sql", "--engine", "postgres", flag])).stdout;
 const formatOf = (url) => psqlOk(url, "SELECT value FROM streamld.meta WHERE key = 'schema_version'");
-const asGateway = (url) => `${url}?options=-crole%3Dstreamld_gateway`;
-
-async function createDatabase(t, sql) {
-  const { url, drop } = await freshDatabase();
-  t.after(drop);
-  await psqlOk(url, sql);
-  return url;
-}
 
 /** A store of the first release with its roles and the stream `s`, to which `count` additions were applied later. */
 const oldStore = (t, count = additions.length) =>
@@ -45,18 +36,6 @@ const oldStore = (t, count = additions.length) =>
     ${additions.slice(0, count).join("")}
     INSERT INTO streamld.meta VALUES ('schema_version', '1'), ('additions', '${count}'); COMMIT;`,
   );
-
-async function dump(url, ...flags) {
-  const { code, stdout, stderr } = await run(join(binaries(), "pg_dump"), [...flags, url]);
-  assert.equal(code, 0, stderr);
-  return stdout.replace(/^\\(un)?restrict .*\n/gm, "");
-}
-
-/** The order of grants has no meaning. */
-async function schemaOf(url) {
-  const text = await dump(url, "--schema-only");
-  return text.replace(/(^GRANT .*\n)+/gm, (grants) => grants.split("\n").sort().join("\n")).split("\n");
-}
 
 async function openSession(t, url, settings) {
   const session = await SqlSession.open(url, settings);

@@ -10,6 +10,7 @@ import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { fill } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { asGateway } from "../../support/postgres_schema.mjs";
 import { saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
 import { needsCommand } from "../../support/tools.mjs";
 import { until, within } from "../../support/wait.mjs";
@@ -79,6 +80,25 @@ describe("retention on Postgres", { concurrency: true }, () => {
     await saveOffset(other, "s", "worker", 4); // This sends no notification.
 
     await trimmedTo(other, "s", 1);
+  });
+
+  test("another gateway takes over from a leader whose role cannot trim", async (t) => {
+    const { url, drop } = await freshDatabase();
+    await psqlOk(url, (await runToEnd(["sql", "--engine", "postgres", "--roles"])).stdout);
+    const leader = await startGateway(t, { store: asGateway(url) });
+    await setRule(leader, "s", { count: 1 });
+    await fill(leader, "s", 3);
+    await trimmedTo(leader, "s", 1);
+    const owner = () => psqlOk(url, "SELECT split_part(value, ' ', 1) FROM streamld.meta WHERE key LIKE 'retention_leader:%'");
+    const first = await owner();
+    await startGateway(t, { store: url });
+    t.after(drop);
+
+    await psqlOk(url, "REVOKE EXECUTE ON FUNCTION streamld.trim_streams FROM streamld_gateway");
+    await fill(leader, "s", 3);
+
+    await trimmedTo(leader, "s", 1);
+    assert.notEqual(await owner(), first);
   });
 
   test("the leader finds the events of other gateways without notifications and regular polls", async (t) => {

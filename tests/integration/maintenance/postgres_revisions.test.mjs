@@ -1,0 +1,131 @@
+// engines: postgres
+// builds: release
+//
+// Revisions of the schema within format 2, and gateways that share a store with another revision.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { startGateway } from "../../support/gateway.mjs";
+import { publish } from "../../support/http.mjs";
+import { logs } from "../../support/mirrors.mjs";
+import { psqlOk, sharedServer, withSql } from "../../support/postgres.mjs";
+import { asGateway, createDatabase, openStore, schemaOf } from "../../support/postgres_schema.mjs";
+import { setRule } from "../../support/retention.mjs";
+import { openSse } from "../../support/sse.mjs";
+import { command } from "../../support/transfer.mjs";
+import { until } from "../../support/wait.mjs";
+
+const fixtures = new URL("../../fixtures/format-2/", import.meta.url);
+const sources = new URL("../../../store/postgres/sql/", import.meta.url);
+const read = (folder, name) => readFileSync(new URL(name, folder), "utf8");
+const roles = read(sources, "roles.sql");
+const printedSql = (...flags) => command(["sql", "--engine", "postgres", ...flags]);
+const hasCompression = Number(await psqlOk(sharedServer(), "SHOW server_version_num")) >= 140000;
+
+function dumpOf(release) {
+  const sql = read(fixtures, `${release}/postgres.sql`);
+  return hasCompression ? sql : sql.replace(/^ALTER .* SET COMPRESSION .*/gm, "");
+}
+
+// The application owns the schema `public`, and `streamld capture` installs and updates its own objects.
+const foreignObjects = /; Schema: public;|^-- Name: [^(;]*capture/;
+
+test("after `migrate`, the store of each release has the schema of a new store", async (t) => {
+  const expected = await schemaOf(await createDatabase(t, await printedSql("--roles")));
+  for (const release of readdirSync(fixtures).filter((name) => name !== "README.md")) {
+    await t.test(release, async (t) => {
+      const url = await createDatabase(t, dumpOf(release) + roles);
+
+      await command(["migrate", url]);
+
+      assert.deepEqual(await schemaOf(url, foreignObjects), expected);
+    });
+  }
+});
+
+test("if a superuser migrates another role's schema, new functions get that owner and the grants", async (t) => {
+  const owner = `streamld_owner_${process.pid}`;
+  const url = await createDatabase(t, `CREATE ROLE ${owner};\n${dumpOf("b1a1582").replaceAll(/OWNER TO \w+/g, `OWNER TO ${owner}`)}${roles}`);
+  const fresh = await createDatabase(t, `CREATE SCHEMA streamld AUTHORIZATION ${owner}; SET ROLE ${owner}; ${await printedSql()} RESET ROLE; ${roles}`);
+  t.after(() => psqlOk(sharedServer(), `DROP ROLE ${owner}`));
+
+  await command(["migrate", url]);
+
+  assert.deepEqual(await schemaOf(url), await schemaOf(fresh));
+});
+
+test("the updates can be repeated on a current store that has lost its revision", async (t) => {
+  const url = await createDatabase(t, await printedSql("--roles"));
+  const expected = await schemaOf(url);
+  await psqlOk(url, "COMMENT ON TABLE streamld.meta IS NULL");
+
+  await command(["migrate", url]);
+
+  assert.deepEqual(await schemaOf(url), expected);
+});
+
+test("neither a gateway, `migrate` nor the printed script changes a store with a higher revision", async (t) => {
+  const { db, url } = await openStore(t);
+  await db.run("COMMENT ON TABLE streamld.meta IS 'revision 1000'; ALTER FUNCTION streamld.sweep COST 7");
+  const expected = await schemaOf(url);
+
+  const gateway = await startGateway(t, { store: url });
+  await publish(gateway, "s", 1);
+  await gateway.stop();
+  await command(["migrate", url]);
+  await psqlOk(url, await printedSql("--additions"));
+
+  assert.deepEqual(await schemaOf(url), expected);
+});
+
+test("a gateway that cannot update the store warns, and works before and after the owner migrates", async (t) => {
+  const url = await createDatabase(t, dumpOf("22965a4e") + roles);
+  const gateway = await startGateway(t, { store: asGateway(url) });
+  await logs(gateway, /functions of an earlier version.*streamld migrate/);
+  const reader = await openSse(gateway, "/events?prefix=new.");
+  await reader.named("position");
+  async function assertWorks(stream) {
+    for (const n of [1, 2, 3]) {
+      await publish(gateway, stream, `"${stream} ${n}"`);
+      assert.ok((await reader.message()).data.includes(`"${stream} ${n}"`));
+    }
+    await setRule(gateway, stream, { count: 1 });
+    const isSwept = "SELECT array_agg(sequence) = '{3}' FROM streamld.event JOIN streamld.stream ON id = stream_id WHERE name = $1";
+    await withSql(url, (db) => until(() => db.value(isSwept, [stream]), `${stream} is trimmed and swept`));
+  }
+
+  await assertWorks("new.before");
+  await command(["migrate", url]);
+  await assertWorks("new.after");
+
+  reader.close();
+  await gateway.stop();
+});
+
+test("release 22965a4e finds no reason to put its own definitions into a current store", async (t) => {
+  const { db } = await openStore(t);
+  const functions = "SELECT proname FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace";
+  const probes = [
+    `${functions} AND proname = 'set_retention' AND pronargs = 11`,
+    `${functions} AND proname = 'publish_event' AND prosrc NOT LIKE '%pg_try_advisory_lock_shared%'`,
+    `SELECT tgname FROM pg_trigger WHERE tgrelid IN (to_regclass('streamld.stream_head'), to_regclass('streamld.stream_identity'))
+      AND tgname IN ('continue_numbers', 'renew_journal', 'queue_sweep') AND tgenabled = 'O'`,
+  ];
+
+  for (const probe of probes) assert.deepEqual(await db.run(probe), []);
+});
+
+test("psql prepares every query file with each combination of its variables", async (t) => {
+  const { db, url } = await openStore(t);
+  await db.run("CREATE TABLE item (id int PRIMARY KEY)");
+  await command(["capture", url, "item"]);
+
+  for (const file of readdirSync(new URL("queries/", sources))) {
+    const sql = read(sources, `queries/${file}`);
+    let variants = [`${sql}\nDEALLOCATE ${file.replace(".sql", "")};\n`];
+    for (const name of new Set(sql.match(/(?<=^\\if :)\w+/gm)))
+      variants = variants.flatMap((variant) => ["on", "off"].map((value) => `\\set ${name} ${value}\n${variant}`));
+    await assert.doesNotReject(psqlOk(url, variants.join("")), file);
+  }
+});
