@@ -1,7 +1,8 @@
 -- Returns the stream $1 and its own rule, with one row for each of the attributes $2, and at least one row.
 PREPARE describe_stream (text, text[]) AS
 SELECT
-    s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason, s.created_at, s.last_event_at,
+    s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
+    s.created_at, s.last_event_at,
     a.name, a.value,
     r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
     r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after

@@ -3,7 +3,7 @@
 -- keys. It reads event_key backward, so that one lookup usually finds both the next key and its newest event.
 PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text) AS
 SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
-array_to_string(ARRAY(
+    array_to_string(ARRAY(
     SELECT sequence
     FROM (
         SELECT unnest(walk.sequences)
@@ -13,7 +13,8 @@ array_to_string(ARRAY(
         WHERE r.method = 'checkpoint'
         UNION ALL (
             SELECT (
-                SELECT CASE WHEN (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
+                SELECT CASE WHEN (sequence > s.purged_through
+                    OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
                     THEN sequence END
                 FROM streamld.event
                 WHERE stream_id = s.id AND (key, sequence) <= (k.key, r.through) AND key >= k.key
@@ -23,7 +24,8 @@ array_to_string(ARRAY(
             OFFSET 0)
         UNION ALL (
             SELECT DISTINCT ON (key) CASE WHEN key IS NOT NULL AND
-                (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence END
+                (sequence > s.purged_through
+                    OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence END
             FROM (
                 SELECT key, sequence, content_type
                 FROM streamld.event
@@ -81,13 +83,15 @@ CROSS JOIN LATERAL (
                 ORDER BY key DESC, sequence DESC LIMIT 1) AS e)
         SELECT key, CASE
             WHEN sequence > r.through THEN (
-                SELECT CASE WHEN (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
+                SELECT CASE WHEN (sequence > s.purged_through
+                    OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
                     THEN sequence END
                 FROM streamld.event
                 WHERE stream_id = s.id AND (key, sequence) <= (k.key, r.through) AND key >= k.key
                 ORDER BY key DESC, sequence DESC
                 LIMIT 1)
-            WHEN (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence
+            WHEN (sequence > s.purged_through
+                OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence
         END AS sequence
         FROM k
         WHERE r.after < r.through

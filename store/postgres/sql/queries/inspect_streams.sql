@@ -9,7 +9,8 @@ SELECT u.place - 1, CASE WHEN u.cutoff IS NOT NULL THEN coalesce(next.sequence -
     (SELECT true FROM streamld.meta WHERE key = $10 || u.name),
     r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
     r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after,
-    s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason, s.created_at, s.last_event_at
+    s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
+    s.created_at, s.last_event_at
 FROM unnest($1, $2, $3, $4, $5, $6, $7, $8) WITH ORDINALITY
     AS u (name, cutoff, old_through, scan_max, has_guard, keeps_snapshot, keeps_latest, expires, place)
 CROSS JOIN LATERAL (

@@ -42,13 +42,15 @@ WITH RECURSIVE page (n, name, total, ids, scanned) AS (
                     ORDER BY key DESC, sequence DESC LIMIT 1) AS e)
             SELECT key, CASE
                 WHEN sequence > r.through THEN (
-                    SELECT CASE WHEN (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
+                    SELECT CASE WHEN (sequence > s.purged_through
+                        OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
                         THEN sequence END
                     FROM streamld.event
                     WHERE stream_id = s.id AND (key, sequence) <= (k.key, r.through) AND key >= k.key
                     ORDER BY key DESC, sequence DESC
                     LIMIT 1)
-                WHEN (sequence > s.purged_through OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence
+                WHEN (sequence > s.purged_through
+                    OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence
             END AS sequence
             FROM k
             WHERE r.after < r.through
