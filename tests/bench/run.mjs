@@ -31,6 +31,7 @@ if (given.help) {
                    [--cores one|all] [WORKLOAD...|headline]
        ./dev bench [--quick] growth [readers|payload|streams|log...]
        ./dev bench production [--against BINARY] [--quick] [--seconds N] [retention|restart|rate...]
+       ./dev bench production paired --against BINARY [--quick] [--seconds N]
        ./dev bench --list
 
 See tests/bench/README.md for examples, and docs/development/benchmarks.md for the method.`);

@@ -18,7 +18,11 @@ export async function openStore(t) {
 
 /** Returns how many rows and index entries of the matching relations `work` reads. */
 export async function rowsRead(db, pattern, work) {
-  const count = () => db.value("SELECT sum(pg_stat_get_xact_tuples_returned(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE $1", [pattern]);
+  const count = () =>
+    db.value(
+      "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE $1",
+      [pattern],
+    );
   await db.run("BEGIN");
   const before = await count();
   await work();

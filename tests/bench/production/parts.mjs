@@ -1,4 +1,4 @@
-// The three measurements of the production workload. Each takes the sites and the scale, and returns its figures.
+// The measurements of the production workload. Each takes the sites and the scale, and returns its figures.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { oldestVisibleAge, publishToEveryTenth, redate } from "./store.mjs";
@@ -55,6 +55,22 @@ function retention([ruled, plain], scale) {
     return { scan, overdueAtStart, ...figures, loads, fault: loads.find(({ fault }) => fault)?.fault };
   };
   return plain.whileServing("live", () => ruled.whileServing("live", measure));
+}
+
+/** Runs two builds with the rule at the same time, because the host's speed can change by more than they differ. */
+export function paired(sites, scale) {
+  const { rate, seconds } = scale;
+  const measure = async () => {
+    await Promise.all(sites.map((site) => startDeleting(site, scale)));
+    const startMs = Date.now() + 1000;
+    const load = async (site) => {
+      const [cores, { fault }] = await Promise.all([sampleCores(site, startMs, seconds), site.command("publish", { rate, seconds, startMs })]);
+      if (fault) throw new Error(fault);
+      return cores;
+    };
+    return Promise.all(sites.map(load));
+  };
+  return sites[0].whileServing("live", () => sites[1].whileServing("live", measure));
 }
 
 /** The site has no rule, because the figures would otherwise include whatever part of the scan overlaps with the subscribers' return. */

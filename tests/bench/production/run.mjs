@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { outputs } from "../machine.mjs";
 import { baseline, ours } from "../rounds.mjs";
-import { limits, parts, say } from "./parts.mjs";
+import { limits, paired, parts, say } from "./parts.mjs";
 import { withSites } from "./site.mjs";
 
 const common = { eventsPerStream: 20, rate: 200 };
@@ -74,16 +74,27 @@ function toMarkdown({ scale, results, failures }) {
   return [`Postgres with fsync = on, two gateways, ${size}`, ...sections, ...failures.map((failure) => `- Failed: ${failure}`)].join("\n\n");
 }
 
+async function measurePaired(builds, scale) {
+  if (builds.length !== 2) throw new Error("paired needs --against BINARY");
+  const binaries = builds.map(({ binary }) => binary);
+  const [first, second] = await withSites(binaries, scale, (sites) => paired(sites, scale));
+  return table([
+    [`${scale.rate} events per second for ${scale.seconds} s`, ...builds.map(({ name }) => name), "Ratio"],
+    ["Postgres cores with the rule", range(first), range(second), range(first.map((cores, index) => cores / second[index]))],
+  ]);
+}
+
 /** `builds` are `{name, binary}`. A part that fails is reported, and the others still run. */
 export async function measureProduction(names, builds, { isQuick, seconds }) {
+  const scale = { ...(isQuick ? quick : full), ...(seconds && { seconds }) };
+  if (names.join() === "paired") return { markdown: await measurePaired(builds, scale), hasFailed: false };
   const unknown = names.find((name) => !Object.hasOwn(parts, name));
   if (unknown) throw new Error(`there is no part "${unknown}"; the parts are: ${Object.keys(parts).join(" ")}`);
   const chosen = Object.keys(parts).filter((part) => names.length === 0 || names.includes(part));
-  const scale = { ...(isQuick ? quick : full), ...(seconds && { seconds }) };
   const report = { scale, limits, builds, results: {}, failures: [] };
   for (const { name, binary } of builds) {
     say(`${name}: seeding`);
-    await withSites(chosen.includes("retention") ? 2 : 1, binary, scale, async (sites) => {
+    await withSites(chosen.includes("retention") ? [binary, binary] : [binary], scale, async (sites) => {
       for (const part of chosen) {
         say(`${name}: ${part}`);
         try {

@@ -91,12 +91,12 @@ async function useSite(binary, scale, { store, server, sql }, use) {
 const withSite = (binary, scale, use) =>
   withPostgres((store, server) => withSql(store, (sql) => useSite(binary, scale, { store, server, sql }, use)), { fsync: "on" });
 
-/** Seeds `count` sites at the same time, and calls `use` with them. */
-export async function withSites(count, binary, scale, use) {
+/** Seeds one site for each binary at the same time, and calls `use` with them. */
+export async function withSites(binaries, scale, use) {
   let release;
   const released = new Promise((resolve) => (release = resolve));
   const lifetimes = [];
-  const open = () =>
+  const open = (binary) =>
     new Promise((resolve, reject) => {
       const hold = (site) => {
         resolve(site);
@@ -105,7 +105,7 @@ export async function withSites(count, binary, scale, use) {
       lifetimes.push(withSite(binary, scale, hold).catch(reject));
     });
   try {
-    return await use(await Promise.all(Array.from({ length: count }, open)));
+    return await use(await Promise.all(binaries.map(open)));
   } finally {
     release();
     await Promise.all(lifetimes);

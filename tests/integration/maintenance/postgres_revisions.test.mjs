@@ -47,7 +47,10 @@ test("after `migrate`, the store of each release has the schema of a new store",
 test("if a superuser migrates another role's schema, new functions get that owner and the grants", async (t) => {
   const owner = `streamld_owner_${process.pid}`;
   const url = await createDatabase(t, `CREATE ROLE ${owner};\n${dumpOf("b1a1582").replaceAll(/OWNER TO \w+/g, `OWNER TO ${owner}`)}${roles}`);
-  const fresh = await createDatabase(t, `CREATE SCHEMA streamld AUTHORIZATION ${owner}; SET ROLE ${owner}; ${await printedSql()} RESET ROLE; ${roles}`);
+  const fresh = await createDatabase(
+    t,
+    `CREATE SCHEMA streamld AUTHORIZATION ${owner}; SET ROLE ${owner}; ${await printedSql()} RESET ROLE; ${roles}`,
+  );
   t.after(() => psqlOk(sharedServer(), `DROP ROLE ${owner}`));
 
   await command(["migrate", url]);

@@ -15,7 +15,8 @@ const columns = (rows, ...names) => names.map((name) => rows.map((row) => row[na
 const jsonRows = (db, sql, parameters) => db.value(`SELECT coalesce(json_agg(r), '[]') FROM (${sql}) AS r`, parameters);
 
 /** Takes a step as a gateway does. Returns where to continue, or null at the end of a round. */
-const sweepStep = (db, from, budget) => db.value("SELECT CASE WHEN NOT is_at_end THEN last_serial + 1 END FROM streamld.sweep($1, $2)", [from, budget]);
+const sweepStep = (db, from, budget) =>
+  db.value("SELECT CASE WHEN NOT is_at_end THEN last_serial + 1 END FROM streamld.sweep($1, $2)", [from, budget]);
 
 /** A deletion's task can remain, because it waits for the transactions of other tests. */
 async function sweepAll(db, budget) {

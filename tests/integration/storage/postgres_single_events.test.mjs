@@ -117,7 +117,8 @@ test("append_event() returns and stores the same as append_events()", async (t) 
     await db.run("BEGIN");
     const [{ epoch, created_at_ms: time, ...result }] = await db.run(`SELECT * FROM streamld.${append}`, parameters);
     const tables = ["stream_head", "event", "idempotency", "attribute", "journal_queue"].map(
-      (table) => `SELECT to_jsonb(r) - '{stream_id,stream_ids,serial,written,created_at,millisecond,last_event_at}'::text[] FROM streamld.${table} AS r`,
+      (table) =>
+        `SELECT to_jsonb(r) - '{stream_id,stream_ids,serial,written,created_at,millisecond,last_event_at}'::text[] FROM streamld.${table} AS r`,
     );
     const rows = await db.run(`${tables.join(" UNION ALL ")} ORDER BY 1`);
     const isStored = `SELECT epoch = $3 AND e.created_at * 1000 + millisecond = $4 AND last_event_at = e.created_at
