@@ -1,4 +1,4 @@
-"""Fails if the Postgres functions have changed since their revision was recorded, because no store would get the change."""
+"""Fails if the Postgres functions have changed without a new revision, because no store would get the change."""
 
 import hashlib
 import re
