@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(transaction_commits_once_if_the_session_loses_its_prepared_
     session.ask(query("CREATE TABLE t (n int)"));
     for (const int value : {1, 10})
         BOOST_TEST(session.exchange(prepared_insert(value)).size() == 3U);
-    BOOST_TEST(prepared_count(session) == 1);
+    BOOST_TEST(prepared_count(session) == 3); // With BEGIN and COMMIT.
 
     session.ask(query("DEALLOCATE ALL"));
     for (const int value : {100, 1000})
