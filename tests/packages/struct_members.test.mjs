@@ -31,6 +31,7 @@ const memberCounts = {
   journal_entry: 7,
   journal_page: 7,
   journal_request: 7,
+  journal_tail: 2,
   latest_offsets: 3,
   latest_request: 8,
   lease_request: 4,
