@@ -1,5 +1,6 @@
 // The measurements of the production workload. Each takes the sites and the scale, and returns its figures.
 
+import { cpus } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { oldestVisibleAge, publishToEveryTenth, redate } from "./store.mjs";
 
@@ -98,6 +99,15 @@ function failureOf({ fault, acknowledgementMs, deliveryMs, overdue }) {
   return Math.max(acknowledgementMs, deliveryMs) > limits.delayMs ? "too slow" : null;
 }
 
+/** The cores that Postgres uses during a step, and those that are idle. They show whether the processor limits the rate. */
+async function coresOfStep(site, startMs, seconds) {
+  const idleSeconds = () => cpus().reduce((total, { times }) => total + times.idle / 1000, 0);
+  await pauseUntil(startMs);
+  const idleBefore = idleSeconds();
+  const cost = await site.measure(() => pauseUntil(startMs + seconds * 1000));
+  return { postgresCores: cost.cpuSeconds / cost.seconds, idleCores: (idleSeconds() - idleBefore) / cost.seconds };
+}
+
 /**
  * Runs the rates in order until one fails. A change of the rule would make the gateways scan all streams again, so the events are dated
  * for all steps in advance. The scan runs during a warm-up step. Two idle seconds separate the steps.
@@ -112,8 +122,12 @@ async function climb(site, rates, { rate: warmUpRate, stepSeconds: seconds }) {
     for (const { rate, offset } of schedule) {
       const startMs = (firstSecond + offset) * 1000;
       const atEnd = pauseUntil(startMs + seconds * 1000).then(readOverdue);
-      const [load, overdue] = await Promise.all([site.command("publish", { rate, seconds, startMs }), atEnd]);
-      const step = { rate, ...load, overdue };
+      const [load, overdue, cores] = await Promise.all([
+        site.command("publish", { rate, seconds, startMs }),
+        atEnd,
+        coresOfStep(site, startMs, seconds),
+      ]);
+      const step = { rate, ...load, ...cores, overdue };
       if (offset === 0 && !step.fault && keepsUp(overdue)) continue;
       const failure = offset === 0 ? (step.fault ?? "retention does not catch up during the warm-up") : failureOf(step);
       say(`  ${rate} per second: ${failure ?? "sustained"}`);

@@ -53,11 +53,20 @@ function restartTable(results) {
 }
 
 function rateTable(results) {
-  const head = ["Build", "Events per second", "Publish p99, ms", "Delivery p99, ms", "Seconds overdue: visible; stored", "Result"];
+  const head = [
+    "Build",
+    "Events per second",
+    "Publish p99, ms",
+    "Delivery p99, ms",
+    "Postgres cores",
+    "Idle cores",
+    "Seconds overdue: visible; stored",
+    "Result",
+  ];
   const rows = Object.entries(results).flatMap(([build, { steps, highest, isLowerBound }]) =>
     steps.map((step) => [
       build,
-      ...[step.rate, step.acknowledgementMs, step.deliveryMs].map(number),
+      ...[step.rate, step.acknowledgementMs, step.deliveryMs, step.postgresCores, step.idleCores].map(number),
       overdue(step.overdue),
       step.failure ?? (step.rate === highest ? `**highest ${isLowerBound ? "tested" : "sustained"} rate**` : "sustained"),
     ]),
