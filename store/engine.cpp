@@ -69,6 +69,11 @@ boost::asio::awaitable<journal_page> engine::read_journal(journal_request, deadl
     throw error(errc::unavailable, "this engine cannot read across streams");
 }
 
+boost::asio::awaitable<journal_page>
+engine::read_journal_without_deletions(journal_request request, deadline_t deadline) {
+    return read_journal(std::move(request), deadline);
+}
+
 boost::asio::awaitable<journal_tail>
 engine::follow_journal(journal_request request, deadline_t deadline) {
     journal_tail tail;

@@ -576,6 +576,11 @@ public:
     virtual boost::asio::awaitable<journal_tail>
     follow_journal(journal_request request, deadline_t deadline);
 
+    /// As read_journal(), but the engine may omit deletions. The cost then does not grow with the
+    /// number of streams that were ever deleted.
+    virtual boost::asio::awaitable<journal_page>
+    read_journal_without_deletions(journal_request request, deadline_t deadline);
+
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 
     /// Random text that the store keeps for all who open it; empty where it could not be kept.

@@ -138,6 +138,11 @@ public:
         return inner_->read_journal(std::move(request), deadline);
     }
 
+    awaitable<journal_page>
+    read_journal_without_deletions(journal_request request, deadline_t deadline) override {
+        return inner_->read_journal_without_deletions(std::move(request), deadline);
+    }
+
     awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
         return inner_->follow_journal(std::move(request), deadline);
     }

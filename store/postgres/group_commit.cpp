@@ -58,7 +58,7 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
             .text(group.front()->request.stream);
         pipeline.emplace_back(queries::await_stream);
         pipeline.push_back(append_awaited_query(group));
-    } else if (auto single = append_one_query(group); single && actions_.has_current_functions()) {
+    } else if (auto single = actions_.has_current_functions() ? append_one_query(group) : std::nullopt) {
         pipeline.push_back(std::move(*single));
     } else {
         query& append = pipeline.emplace_back(append_query(group, wait));

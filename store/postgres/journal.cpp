@@ -1,7 +1,6 @@
 #include "store/postgres/journal.hpp"
 
 #include "store/common/json_text.hpp"
-#include "store/postgres/index_plans.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
@@ -112,22 +111,8 @@ array_builder valid_names(const std::vector<std::string>& names) {
     return array;
 }
 
-awaitable<journal_page> read_placed(connection& db, journal_request request, deadline_t deadline) {
-    const std::size_t entries_max = std::min(request.entries_max, journal_rows_max);
-    // The server takes only UTF-8, and no name begins with a control character either.
-    if (!is_plain_utf8(request.prefix)) request.prefix.assign(1, '\n');
-    const bool is_narrowed = !request.wanted_streams.empty() || !request.wanted_prefixes.empty();
-    std::vector<query> statements;
-    // merge_positions() relies on planner settings that read_journal() otherwise provides.
-    if (is_narrowed) statements.push_back(index_plans_query());
-    query& what =
-        statements.emplace_back(query_file("read_journal", is_narrowed ? ":is_narrowed" : ""));
-    what.integer(request.after).text(request.prefix);
-    what.integer(static_cast<std::int64_t>(entries_max)).allow_prepare();
-    if (is_narrowed)
-        what.array(valid_names(request.wanted_streams)).array(valid_names(request.wanted_prefixes));
-    const std::vector<result> results = co_await db.exchange(std::move(statements), deadline);
-    const result& rows = results.back();
+awaitable<journal_page> read_placed(connection& db, query select, deadline_t deadline) {
+    const result rows = co_await ask(db, std::move(select), deadline);
     const int last = rows.rows() - 1;
     journal_page page = journal_state_in(rows);
     for (int row = 0; row < last; ++row)
@@ -138,7 +123,7 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
 
 /// Reads the queue first, so that an entry that moves to the journal meanwhile is not missed.
 awaitable<journal_page>
-read_with_unplaced(connection& db, journal_request request, deadline_t deadline) {
+read_with_unplaced(connection& db, journal_request request, query select, deadline_t deadline) {
     std::vector<journal_entry> unplaced;
     if (request.wants_unplaced && is_plain_utf8(request.prefix)) {
         query what(unplaced_statement);
@@ -154,7 +139,7 @@ read_with_unplaced(connection& db, journal_request request, deadline_t deadline)
         const result row = co_await ask(db, std::move(what), deadline);
         unplaced_loss = row.integer(0, 0);
     }
-    journal_page page = co_await read_placed(db, std::move(request), deadline);
+    journal_page page = co_await read_placed(db, std::move(select), deadline);
     page.unplaced_loss = unplaced_loss;
     page.unplaced = std::move(unplaced);
     co_return page;
@@ -171,7 +156,20 @@ awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;
 }
 
-awaitable<journal_page> journal_reader::read(journal_request request, deadline_t deadline) {
+query journal_reader::page_query(const journal_request& request, bool with_deletions) const {
+    const bool is_current = restores_.has_current_functions();
+    query select(query_file("read_journal", is_current ? ":has_current_functions" : ""));
+    // The server takes only UTF-8, and no name begins with a control character either.
+    select.integer(request.after).text(is_plain_utf8(request.prefix) ? request.prefix : "\n");
+    select.integer(as_limit(std::min(request.entries_max, journal_rows_max))).allow_prepare();
+    if (!is_current) return select;
+    select.array(valid_names(request.wanted_streams)).array(valid_names(request.wanted_prefixes));
+    select.boolean(with_deletions);
+    return select;
+}
+
+awaitable<journal_page>
+journal_reader::read(journal_request request, bool with_deletions, deadline_t deadline) {
     // A step that is under way may have begun before the commit that the caller knows of.
     const std::uint64_t needed = steps_begun_ + 1;
     while (step_done_ < needed) {
@@ -183,7 +181,9 @@ awaitable<journal_page> journal_reader::read(journal_request request, deadline_t
             co_await take_step(deadline);
         }
     }
-    auto work = [&](connection& db) { return read_placed(db, request, deadline); };
+    auto work = [&](connection& db) {
+        return read_placed(db, page_query(request, with_deletions), deadline);
+    };
     auto page =
         co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);
@@ -202,7 +202,7 @@ awaitable<journal_tail> journal_reader::follow(journal_request request, deadline
     }
     journal_tail tail;
     if (rows.rows() == 0) {
-        tail.page = co_await read(std::move(request), deadline);
+        tail.page = co_await read(std::move(request), true, deadline);
     } else {
         tail = journal_tail_in(rows, request.after);
         restores_.observe_journal(tail.page.head);
@@ -210,8 +210,11 @@ awaitable<journal_tail> journal_reader::follow(journal_request request, deadline
     co_return tail;
 }
 
-awaitable<journal_page> journal_reader::read_only(journal_request request, deadline_t deadline) {
-    auto work = [&](connection& db) { return read_with_unplaced(db, request, deadline); };
+awaitable<journal_page>
+journal_reader::read_only(journal_request request, bool with_deletions, deadline_t deadline) {
+    auto work = [&](connection& db) {
+        return read_with_unplaced(db, request, page_query(request, with_deletions), deadline);
+    };
     auto page =
         co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);

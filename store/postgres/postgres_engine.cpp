@@ -113,12 +113,12 @@ public:
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
-        auto work = [this, request = std::move(request), deadline] {
-            if (!is_read_only()) return journal_.read(request, deadline);
-            watcher_.standby().require_advancing_journal();
-            return journal_.read_only(request, deadline);
-        };
-        return loop_.run<journal_page>(std::move(work));
+        return read_entries(std::move(request), true, deadline);
+    }
+
+    awaitable<journal_page>
+    read_journal_without_deletions(journal_request request, deadline_t deadline) override {
+        return read_entries(std::move(request), false, deadline);
     }
 
     awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
@@ -380,6 +380,16 @@ public:
     }
 
 private:
+    awaitable<journal_page>
+    read_entries(journal_request request, bool with_deletions, deadline_t deadline) {
+        auto work = [this, request = std::move(request), with_deletions, deadline] {
+            if (!is_read_only()) return journal_.read(request, with_deletions, deadline);
+            watcher_.standby().require_advancing_journal();
+            return journal_.read_only(request, with_deletions, deadline);
+        };
+        return loop_.run<journal_page>(std::move(work));
+    }
+
     [[nodiscard]] bool is_read_only() const noexcept { return options_.postgres.is_read_only; }
 
     /// `is_in_order`: a stream's commits are reported as they follow each other.

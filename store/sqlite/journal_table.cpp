@@ -1,5 +1,6 @@
 #include "store/sqlite/journal_table.hpp"
 
+#include "store/sqlite/deletion_runs.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>
@@ -16,7 +17,7 @@ constexpr std::int64_t scanned_rows_min = 16384;
 constexpr std::int64_t scanned_rows_max = 262144;
 constexpr std::int64_t scanned_rows_per_lookup = 8;
 
-// The rows in a range of positions whose streams have the prefix ?3.
+// The rows in a range of positions whose streams have the prefix ?3. ?4 includes deletions.
 constexpr const char* journal_rows = R"(
     SELECT j.position, j.kind, j.stream, j.previous, j.head, s.epoch, j.previous_position,
         CASE
@@ -29,6 +30,7 @@ constexpr const char* journal_rows = R"(
     LEFT JOIN streamld_stream AS s ON s.name = j.stream
     LEFT JOIN streamld_deleted AS d ON d.name = j.stream
     WHERE j.position > ?1 AND j.position <= ?2 AND j.stream >= ?3 AND j.stream < ?3 || x'FF'
+        AND (?4 OR j.kind <> 2)
     ORDER BY j.position)";
 
 bool is_live_row(const statement& row) {
@@ -51,28 +53,61 @@ std::int64_t journal_head(connection& db) {
     return db.integer("SELECT max(position) FROM streamld_journal").value_or(0);
 }
 
-/// The position that is `rows` rows after `after`, but at most `last`.
-std::int64_t skip_rows(connection& db, std::int64_t after, std::int64_t rows, std::int64_t last) {
-    if (last - rows <= after) return last;
-    constexpr const char* sql = R"(
-        SELECT position FROM streamld_journal WHERE position > ?1 ORDER BY position LIMIT 1 OFFSET ?2)";
-    return std::min(db.integer(sql, after, rows - 1).value_or(last), last);
-}
+/// Divides the next `rows` rows of the journal into ranges, with or without the runs of deletions.
+struct range_cursor {
+    connection& db;
+    std::int64_t position; // The end of the previous range.
+    std::int64_t last;
+    std::int64_t rows;
+    bool with_runs;
+
+    std::optional<position_range> next() {
+        constexpr const char* nth_row = R"(
+            SELECT position FROM streamld_journal WHERE position > ?1 AND position <= ?2 ORDER BY position LIMIT 1 OFFSET ?3)";
+        constexpr const char* count_rows =
+            "SELECT count(*) FROM streamld_journal WHERE position > ?1 AND position <= ?2";
+        if (rows <= 0 || position >= last) return std::nullopt;
+        auto run = with_runs ? std::nullopt : next_deletion_run(db, position);
+        if (run && run->after <= position) {
+            position = std::min(run->through, last);
+            run = next_deletion_run(db, run->through);
+        }
+        const std::int64_t after = position;
+        position = run ? std::clamp(run->after, after, last) : last;
+        const auto end =
+            position - after > rows ? db.integer(nth_row, after, position, rows - 1) : std::nullopt;
+        if (end) {
+            position = *end;
+            rows = 0;
+        } else if (position < last) {
+            rows -= scanned_rows_per_lookup + db.integer(count_rows, after, position).value_or(0);
+        }
+        return position_range{after, position};
+    }
+};
 
 /// Extends the page by scanning up to `rows` rows. Returns true if it is full or at the head.
 bool scan_journal(
-    connection& db, const journal_request& request, std::int64_t rows, journal_page& page
+    connection& db,
+    const journal_request& request,
+    bool with_deletions,
+    std::int64_t rows,
+    journal_page& page
 ) {
-    const auto after = std::exchange(page.scanned, skip_rows(db, page.scanned, rows, page.head));
-    for (const auto row = db.query(journal_rows, after, page.scanned, request.prefix);
-         row->step();) {
-        if (!is_live_row(*row)) continue;
-        if (page.entries.size() == request.entries_max) {
-            page.scanned = page.entries.back().position;
-            break;
+    range_cursor ranges{db, page.scanned, page.head, rows, with_deletions};
+    while (const auto range = ranges.next()) {
+        const auto row =
+            db.query(journal_rows, range->after, range->through, request.prefix, with_deletions);
+        while (row->step()) {
+            if (!is_live_row(*row)) continue;
+            if (page.entries.size() == request.entries_max) {
+                page.scanned = page.entries.back().position;
+                return true;
+            }
+            page.entries.push_back(entry_of_row(*row));
         }
-        page.entries.push_back(entry_of_row(*row));
     }
+    page.scanned = ranges.position;
     return page.entries.size() == request.entries_max || page.scanned == page.head;
 }
 
@@ -83,6 +118,7 @@ struct linked_search {
     std::int64_t through; // Falls to the last entry once there are too many.
     std::size_t entries_max;
     std::int64_t lookups_left;
+    bool with_deletions;
     std::map<std::int64_t, journal_entry> entries = {};
 
     /// Returns false if the search ran out of lookups.
@@ -90,9 +126,10 @@ struct linked_search {
         constexpr const char* sql = R"(
             SELECT name, last_position FROM streamld_stream WHERE name BETWEEN ?1 AND ?2
             UNION ALL
-            SELECT NULL, position FROM streamld_deleted WHERE name BETWEEN ?1 AND ?2)";
+            SELECT NULL, position FROM streamld_deleted WHERE ?3 AND name BETWEEN ?1 AND ?2)";
         const std::string last_name = is_prefix ? name + '\xff' : name;
-        for (const auto row = db.query(sql, name, last_name); --lookups_left > 0 && row->step();) {
+        for (const auto row = db.query(sql, name, last_name, with_deletions);
+             --lookups_left > 0 && row->step();) {
             const std::int64_t last = row->integer(1);
             if (row->is_null(0))
                 walk_back(last, std::max(after, last - 1));
@@ -122,7 +159,7 @@ struct linked_search {
 
     void walk_back(std::int64_t position, std::int64_t stop) {
         while (position > stop && --lookups_left > 0) {
-            const auto row = db.query(journal_rows, position - 1, position, "");
+            const auto row = db.query(journal_rows, position - 1, position, "", true);
             // If a row is dead or deleted, so are the earlier rows of its stream.
             if (!row->step() || !is_live_row(*row)) return;
             if (position <= through) add(entry_of_row(*row));
@@ -140,11 +177,14 @@ struct linked_search {
 };
 
 /// Returns false if the request names no streams, or if a scan is cheaper.
-bool read_wanted_streams(connection& db, const journal_request& request, journal_page& page) {
+bool read_wanted_streams(
+    connection& db, const journal_request& request, bool with_deletions, journal_page& page
+) {
     if (request.wanted_streams.empty() && request.wanted_prefixes.empty()) return false;
     const std::int64_t lookups =
         std::min(page.head - request.after, scanned_rows_max / scanned_rows_per_lookup);
-    linked_search search{db, request.after, page.head, request.entries_max, lookups};
+    linked_search search{
+        db, request.after, page.head, request.entries_max, lookups, with_deletions};
     for (const std::string& stream : request.wanted_streams)
         if (!search.run(stream, false)) return false;
     for (const std::string& prefix : request.wanted_prefixes)
@@ -153,33 +193,41 @@ bool read_wanted_streams(connection& db, const journal_request& request, journal
     return true;
 }
 
-/// Returns the number of rows that it examined.
-std::int64_t delete_dead_rows(connection& db, std::int64_t after, std::int64_t through) {
-    std::vector<std::pair<std::int64_t, std::int64_t>> runs;
+/// Deletes the dead rows and updates the runs. Returns the number of rows that it examined.
+std::int64_t sweep_range(connection& db, position_range range) {
+    std::vector<position_range> dead;
     std::int64_t rows = 0;
-    bool is_in_run = false;
-    for (const auto row = db.query(journal_rows, after, through, ""); row->step(); ++rows) {
-        const bool was_in_run = std::exchange(is_in_run, !is_live_row(*row));
-        if (!is_in_run) continue;
-        if (!was_in_run) runs.emplace_back().first = row->integer(0);
-        runs.back().second = row->integer(0);
+    bool is_dead = false;
+    bool has_deletion = false;
+    for (const auto row = db.query(journal_rows, range.after, range.through, "", true); row->step();
+         ++rows) {
+        has_deletion |= static_cast<journal_kind>(row->integer(1)) == journal_kind::deletion;
+        const bool follows_dead_row = std::exchange(is_dead, !is_live_row(*row));
+        if (!is_dead) continue;
+        if (!follows_dead_row) dead.push_back({row->integer(0) - 1});
+        dead.back().through = row->integer(0);
     }
-    for (const auto& [first, last] : runs)
-        db.run("DELETE FROM streamld_journal WHERE position >= ?1 AND position <= ?2", first, last);
+    for (const auto& [after, through] : dead)
+        db.run(
+            "DELETE FROM streamld_journal WHERE position > ?1 AND position <= ?2", after, through
+        );
+    // The dead rows may have separated two runs.
+    const auto run = dead.empty() ? std::nullopt : next_deletion_run(db, range.after);
+    if (has_deletion || (run && run->after <= range.through)) record_deletion_runs(db, range);
     return rows;
 }
 
 } // namespace
 
-journal_page read_journal(connection& db, const journal_request& request) {
+journal_page read_journal(connection& db, const journal_request& request, bool with_deletions) {
     journal_page page;
     page.epoch = find_meta(db, "journal_epoch");
     page.origins = find_meta(db, "journal_origins");
     page.head = journal_head(db);
     page.scanned = request.after;
     if (request.entries_max == 0 || request.after >= page.head) return page;
-    if (read_wanted_streams(db, request, page)) return page;
-    if (scan_journal(db, request, sampled_rows, page)) return page;
+    if (read_wanted_streams(db, request, with_deletions, page)) return page;
+    if (scan_journal(db, request, with_deletions, sampled_rows, page)) return page;
 
     const std::size_t missing = request.entries_max - page.entries.size();
     const auto wanted = static_cast<std::int64_t>(std::min<std::size_t>(missing, scanned_rows_max));
@@ -189,11 +237,12 @@ journal_page read_journal(connection& db, const journal_request& request) {
         request.prefix.empty()
             ? 0
             : std::min({rows_to_fill, page.head - page.scanned, scanned_rows_max});
-    linked_search search{db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup};
+    linked_search search{
+        db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup, with_deletions};
     if (search.run(request.prefix))
         search.complete(page);
     else
-        scan_journal(db, request, std::max(rows, scanned_rows_min), page);
+        scan_journal(db, request, with_deletions, std::max(rows, scanned_rows_min), page);
     return page;
 }
 
@@ -204,14 +253,16 @@ void add_journal_entry(connection& db, const journal_entry& entry) {
     db.run(sql, entry.position, entry.stream, entry.after, entry.through, kind);
 }
 
-std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows) {
+std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows, bool with_runs) {
     const std::int64_t last = journal_head(db) - 1; // The newest row must stay.
-    std::int64_t through = skip_rows(db, after, rows, last);
-    rows -= delete_dead_rows(db, after, through);
-    if (rows <= 0) return through;
-    through = skip_rows(db, 0, rows, std::min(after, last));
-    delete_dead_rows(db, 0, through);
-    return through;
+    range_cursor to_end{db, after, last, rows, with_runs};
+    while (const auto range = to_end.next())
+        rows -= sweep_range(db, *range);
+    if (to_end.position < last || rows <= 0) return to_end.position;
+    range_cursor from_start{db, 0, std::min(after, last), rows, with_runs};
+    while (const auto range = from_start.next())
+        sweep_range(db, *range);
+    return from_start.position;
 }
 
 } // namespace streamld::store::sqlite

@@ -8,13 +8,14 @@
 
 namespace streamld::store::sqlite {
 
-[[nodiscard]] journal_page read_journal(connection& db, const journal_request& request);
+[[nodiscard]] journal_page
+read_journal(connection& db, const journal_request& request, bool with_deletions);
 
 /// An entry at position 0 gets the next position. This changes the stream's last_position.
 void add_journal_entry(connection& db, const journal_entry& entry);
 
 /// Deletes the dead rows among the next `rows` rows after a position, wrapping around at the end.
-/// Returns the position at which to continue.
-std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows);
+/// Returns the position at which to continue. Without `with_runs`, it skips the runs of deletions.
+std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows, bool with_runs);
 
 } // namespace streamld::store::sqlite

@@ -156,7 +156,12 @@ public:
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
-        return run_read<&sqlite::read_journal>(deadline, std::move(request));
+        return run_read<&sqlite::read_journal>(deadline, std::move(request), true);
+    }
+
+    awaitable<journal_page>
+    read_journal_without_deletions(journal_request request, deadline_t deadline) override {
+        return run_read<&sqlite::read_journal>(deadline, std::move(request), false);
     }
 
     awaitable<std::optional<schema_rules>>

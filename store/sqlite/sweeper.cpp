@@ -17,6 +17,11 @@ constexpr std::int64_t journal_rows_per_event = 3;
 // Saving the position of the journal's sweep adds a page to the commit, so it is done rarely.
 constexpr std::int64_t unsaved_journal_rows_max = 8192;
 
+// Among the streams to sweep, this id stands for the first search for runs of deletions in a store
+// that an earlier release or an import has written. It mostly reads, so a row costs less.
+constexpr std::int64_t first_search_id = -1;
+constexpr std::int64_t searched_rows_per_event = 8;
+
 // A trim holds the write lock, so it leaves further tombstones to the next trim.
 constexpr std::int64_t purged_tombstones_max = 100'000;
 
@@ -80,6 +85,9 @@ void sweeper::find_work() {
         streams_.insert(row->integer(0));
     for (const std::int64_t id : requested_sweeps(db_))
         streams_.insert(id);
+    if (!since && find_meta(db_, "has_deletion_runs").empty() &&
+        db_.integer("SELECT 1 FROM streamld_deleted LIMIT 1 OFFSET 1000"))
+        streams_.insert(first_search_id);
 }
 
 void sweeper::sweep(sweep_piece piece, std::int64_t now) {
@@ -93,11 +101,12 @@ void sweeper::sweep(sweep_piece piece, std::int64_t now) {
         finished_.push_back(last_id_);
         db_.run("DELETE FROM streamld_meta WHERE key = 'sweep.' || ?1", last_id_);
     }
+    if (deletions_ > 0) sweep_runs(std::exchange(deletions_, 0) * journal_rows_per_event);
     if (const auto rows = (piece.rows - left_.rows) * journal_rows_per_event; rows > 0) {
         if (!journal_position_)
             journal_position_ =
                 db_.integer("SELECT value FROM streamld_meta WHERE key = 'journal_sweep'");
-        journal_position_ = sweep_journal(db_, journal_position_.value_or(0), rows);
+        journal_position_ = sweep_journal(db_, journal_position_.value_or(0), rows, false);
         unsaved_journal_rows_ += rows;
     }
     const bool is_done = finished_.size() == streams_.size();
@@ -110,6 +119,16 @@ void sweeper::committed() noexcept {
     for (const std::int64_t id : finished_)
         streams_.erase(id);
     finished_.clear();
+}
+
+// A row in a run dies only if its name is deleted again, so the runs have a slower cycle.
+bool sweeper::sweep_runs(std::int64_t rows) {
+    const std::int64_t after =
+        db_.integer("SELECT value FROM streamld_meta WHERE key = 'deletion_sweep'").value_or(0);
+    const std::int64_t next = sweep_journal(db_, after, rows, true);
+    save_meta(db_, "deletion_sweep", std::to_string(next));
+    if (next <= after) save_meta(db_, "has_deletion_runs", "1");
+    return !find_meta(db_, "has_deletion_runs").empty();
 }
 
 bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
@@ -129,6 +148,8 @@ bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
                 ORDER BY last
                 LIMIT ?4)
             WHERE created_at < ?3))";
+    if (id == first_search_id)
+        return sweep_runs(std::exchange(left_.rows, 0) * searched_rows_per_event);
     // The row is read each time, because another gateway may have given the id to a new stream.
     const auto row = db_.query(bounds, id);
     if (!row->step()) return sweep_deleted(id);
@@ -163,6 +184,7 @@ bool sweeper::sweep_deleted(std::int64_t id) {
     if (!are_events_gone || keys_left_ == 0) return false;
     db_.run("UPDATE streamld_spare_id SET is_swept = 1 WHERE is_swept = 0 AND id = ?1", id);
     left_.rows -= 2; // The journal rows of its close and of the previous deletion are dead, too.
+    ++deletions_;
     return true;
 }
 

@@ -32,6 +32,9 @@ private:
     bool compact(std::int64_t id, offset_t after, offset_t horizon);
     bool delete_tombstones(std::int64_t id, offset_t through);
 
+    /// Sweeps the journal including its runs of deletions. Returns true after the first full cycle.
+    bool sweep_runs(std::int64_t rows);
+
     /// Returns the end of the longest part of this range that fits the budget, and deducts that
     /// part.
     offset_t take_events(std::int64_t id, offset_t after, offset_t through);
@@ -43,6 +46,7 @@ private:
     std::optional<std::int64_t> examined_change_; // The newest change at the last find_work().
     sweep_piece left_;
     std::int64_t keys_left_ = 0; // Separate, since every event can have an idempotency key.
+    std::int64_t deletions_ = 0; // The deleted streams that this call of sweep() has finished.
     std::optional<std::int64_t> journal_position_;
     std::int64_t unsaved_journal_rows_ = 0;
 };

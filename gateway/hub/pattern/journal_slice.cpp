@@ -145,6 +145,13 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
         auto tail = co_await log.follow_journal(std::move(request), read_deadline(limits));
         journal = std::move(tail.page);
         slice.prefetched = std::move(tail.events);
+    } else if (std::cmp_greater(wanted.from.began - request.after, limits.page_events_max)) {
+        // The reader needs the deletions after `began`, so this page must end there.
+        journal =
+            co_await log.read_journal_without_deletions(std::move(request), read_deadline(limits));
+        journal.scanned = std::min(journal.scanned, wanted.from.began);
+        while (!journal.entries.empty() && journal.entries.back().position > journal.scanned)
+            journal.entries.pop_back();
     } else {
         journal = co_await log.read_journal(std::move(request), read_deadline(limits));
     }

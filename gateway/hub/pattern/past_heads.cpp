@@ -31,6 +31,8 @@ boost::asio::awaitable<store::verdict> rewind_heads(
         pending.emplace(info.stream, &info.bounds.head);
     store::journal_request request{.after = at.place.entry, .wants_unplaced = true};
     request.entries_max = std::min(2 * streams.size(), limits.page_events_max);
+    // As a prefix, the name could also match any number of deleted streams.
+    if (streams.size() == 1) request.wanted_streams.push_back(streams.front().stream);
     for (std::int64_t end = store::offset_max;;) {
         if (timer) timer->check();
         if (!pending.empty())

@@ -121,7 +121,8 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
         found.from.allows_lost_rows = co_await has_partial_table(hub_, wanted);
     } else if (!start.after && (is_last || start.point.kind == store::start_kind::moment)) {
         const read_queue::slot engine = co_await hub_.queue.take_slot();
-        const slice_request wanted = request_for(key, head, start.granted);
+        found.from.began = head.place.entry;
+        const slice_request wanted = request_for(key, found.from, start.granted);
         const std::int64_t value = start.point.value;
         const search_cursor last = start.search.value_or(search_cursor{value});
         auto search = is_last ? locate_last(*engine, hub_.limits(), wanted, key.view, last)
@@ -129,7 +130,6 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
         const located_start located = co_await std::move(search);
         found.from.place = located.place;
         found.notice = located.notice;
-        found.from.began = head.place.entry;
         if (!is_last) found.from.since = value;
     }
     if (found.from.epoch.empty()) {

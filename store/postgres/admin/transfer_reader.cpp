@@ -54,7 +54,8 @@ constexpr auto table_definitions = std::to_array<table_definition>({
     {"queued", "", "WHERE false"},
     {"entries",
      "journal.position",
-     "position, stream_id, after, through, kind FROM streamld.journal UNION ALL SELECT head + "
+     "abs(position) AS position, abs(stream_id) AS stream_id, after, through, kind "
+     "FROM streamld.journal UNION ALL SELECT head + "
      "row_number() OVER (ORDER BY serial, n), stream_id, after, through, kind FROM queued, "
      "journal_head"},
     {"entries",

@@ -33,7 +33,7 @@ HAVING NOT bool_and(is_joined) OR max(through) IS DISTINCT FROM head
 ORDER BY name)";
 
 constexpr const char* is_journal_head_right = R"(
-SELECT count(*) = 1 AND min(head) >= (SELECT coalesce(max(position), 0) FROM streamld.journal)
+SELECT count(*) = 1 AND min(head) >= (SELECT greatest(max(position), -min(position), 0) FROM streamld.journal)
 FROM streamld.journal_head)";
 
 constexpr const char* streams_with_old_numbers = R"(

@@ -12,10 +12,11 @@
 \ir functions/trim.sql
 \ir functions/import.sql
 \ir functions/journal.sql
+\ir functions/journal_read.sql
 \ir functions/sweep.sql
 \ir functions/format_1.sql
 
 -- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
 -- logical replication can copy the rows without the functions.
-COMMENT ON TABLE streamld.meta IS 'revision 3';
--- Checksum of this revision: 8babdafa11f8
+COMMENT ON TABLE streamld.meta IS 'revision 4';
+-- Checksum of this revision: 262b670df6ab

@@ -45,6 +45,11 @@ WITH (
 
 CREATE INDEX stream_head_newest ON streamld.stream_head (stream_id, generation DESC);
 
+-- With the true number of streams, the planner expects a search to read one stream's share of the table's pages. When
+-- dead versions have inflated the table, it then prefers a plan that reads and sorts all versions. With this number, it
+-- expects one page. Unlike a planner setting, that applies to every query, including those on the views.
+ALTER TABLE streamld.stream_head ALTER stream_id SET (n_distinct = 1000000);
+
 -- Without a replica identity, a publication that includes the table would make every update fail.
 ALTER TABLE streamld.stream_head REPLICA IDENTITY FULL;
 
@@ -123,7 +128,7 @@ CREATE TABLE streamld.deleted_stream (
     changed xid8 NOT NULL DEFAULT pg_current_xact_id()
 );
 
--- These serve changed_streams() and read_journal().
+-- These serve changed_streams() and read_entries().
 CREATE INDEX deleted_stream_changed ON streamld.deleted_stream (changed);
 CREATE INDEX deleted_stream_id ON streamld.deleted_stream (stream_id);
 
@@ -205,6 +210,8 @@ ALTER TABLE streamld.journal_queue
 ALTER TABLE streamld.key_checkpoint
     ALTER keys SET STORAGE EXTERNAL, ALTER sequences SET STORAGE EXTERNAL, ALTER tombstones SET STORAGE EXTERNAL;
 
+-- The entry of a deletion outlives its neighbors, and would keep an almost empty page in each index. The sweeper therefore
+-- archives it by negating `position` and `stream_id`. Archived entries fill their pages, and a read can ignore them.
 CREATE TABLE streamld.journal (
     position bigint PRIMARY KEY,
     stream_id bigint NOT NULL,
@@ -214,7 +221,7 @@ CREATE TABLE streamld.journal (
 )
 WITH (autovacuum_vacuum_scale_factor = 0.05, autovacuum_freeze_min_age = 0);
 
--- Serves merge_positions() and sweep_journal().
+-- Serves merge_entries() and sweep_journal().
 CREATE INDEX journal_stream ON streamld.journal (stream_id, position);
 
 -- A single row, searched from its newest version. `head` is the newest position. Every queue row up to `serial` that is

@@ -22,6 +22,9 @@ BEGIN
     IF stored < 3 THEN
 \ir updates/003_sweep_sets.sql
     END IF;
+    IF stored < 4 THEN
+\ir updates/004_archive_deletions.sql
+    END IF;
 
     old_functions := ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace);
     EXECUTE $functions$

@@ -33,7 +33,7 @@ public:
         return events_in_ranges(*db_, std::move(ranges));
     }
 
-    journal_page journal() override { return read_journal(*db_, {0, {}, 0}); }
+    journal_page journal() override { return read_journal(*db_, {0, {}, 0}, true); }
 
     std::vector<stream_state> find(std::span<const std::string> streams) override {
         std::vector<stream_state> found;

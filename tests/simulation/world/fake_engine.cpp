@@ -110,6 +110,15 @@ fake_engine::read_journal(store::journal_request request, deadline_t deadline) {
     co_return page;
 }
 
+awaitable<store::journal_page>
+fake_engine::read_journal_without_deletions(store::journal_request request, deadline_t deadline) {
+    store::journal_page page = co_await read_journal(std::move(request), deadline);
+    std::erase_if(page.entries, [](const store::journal_entry& entry) {
+        return entry.kind == store::journal_kind::deletion;
+    });
+    co_return page;
+}
+
 awaitable<std::vector<offset_t>>
 fake_engine::deleted_heads(std::vector<std::string> names, deadline_t deadline) {
     std::vector<offset_t> heads;

@@ -31,6 +31,9 @@ public:
     find_latest(store::latest_request request, store::deadline_t deadline) override;
     boost::asio::awaitable<store::journal_page>
     read_journal(store::journal_request request, store::deadline_t deadline) override;
+    boost::asio::awaitable<store::journal_page> read_journal_without_deletions(
+        store::journal_request request, store::deadline_t deadline
+    ) override;
     boost::asio::awaitable<std::vector<store::stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, store::deadline_t deadline
     ) override;

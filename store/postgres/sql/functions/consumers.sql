@@ -5,6 +5,7 @@
 CREATE OR REPLACE FUNCTION streamld.save_consumer(p_stream text, p_consumer text, p_offset bigint)
 RETURNS TABLE (status int, saved bigint, advanced boolean, head bigint)
 LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
 AS $$
 #variable_conflict use_column
 DECLARE

@@ -220,8 +220,52 @@ BEGIN
 END
 $$;
 
+-- Archives the deletions (see tables.sql) in the next part of the journal, and returns true if more parts remain. The
+-- newest 512 entries stay for follow_journal().
+CREATE OR REPLACE FUNCTION streamld.archive_deletions(p_budget bigint)
+RETURNS boolean
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    done bigint;
+    target bigint;
+BEGIN
+    SELECT coalesce((SELECT value::bigint FROM streamld.meta WHERE key = 'deletions_archived'), 0), head - 512
+    INTO done, target
+    FROM streamld.journal_head
+    ORDER BY head DESC
+    LIMIT 1;
+    IF NOT FOUND OR target - done < 512 THEN
+        RETURN false;
+    END IF;
+
+    WITH scanned AS (
+        SELECT ctid AS id, position, kind
+        FROM streamld.journal
+        WHERE position > done AND position <= target
+        ORDER BY position
+        LIMIT 8 * p_budget
+    ), archived AS (
+        UPDATE streamld.journal
+        SET position = -position, stream_id = -stream_id
+        WHERE ctid = ANY (ARRAY(SELECT id FROM scanned WHERE kind = 2 LIMIT p_budget))
+        RETURNING position
+    )
+    INSERT INTO streamld.meta (key, value)
+    VALUES ('deletions_archived', coalesce(
+        (SELECT max(-position) FROM archived HAVING count(*) = p_budget),
+        (SELECT max(position) FROM scanned HAVING count(*) = 8 * p_budget),
+        target))
+    ON CONFLICT (key) DO UPDATE
+    SET value = excluded.value
+    RETURNING value::bigint INTO done;
+    RETURN done < target;
+END
+$$;
+
 -- Works on the tasks from p_from on (all if NULL) until the budget is spent. The caller continues after last_serial. With
 -- is_unfinished, it returns to that task at the end of the round, so that a large trim does not delay the others.
+-- Each round ends with a step of archive_deletions(), which asks for another round in the same way.
 CREATE OR REPLACE FUNCTION streamld.sweep(
     p_from bigint, p_budget bigint, OUT last_serial bigint, OUT is_unfinished boolean, OUT is_at_end boolean
 )
@@ -277,6 +321,8 @@ BEGIN
         GROUP BY stream_id
     ) AS by_stream;
     IF tasks.ids IS NULL THEN
+        is_unfinished := streamld.archive_deletions(p_budget);
+        last_serial := CASE WHEN is_unfinished THEN coalesce(p_from, 0) END;
         RETURN;
     END IF;
 
@@ -317,11 +363,17 @@ BEGIN
         DELETE FROM streamld.key_expiry WHERE stream_id = ANY (deleted);
         DELETE FROM streamld.key_checkpoint WHERE stream_id = ANY (deleted);
         DELETE FROM streamld.sweep_progress WHERE stream_id = ANY (deleted);
+        DELETE FROM streamld.journal AS j
+        WHERE stream_id = ANY (ARRAY(SELECT -unnest(deleted)))
+            AND (SELECT true FROM streamld.deleted_stream WHERE stream_id = -j.stream_id LIMIT 1) IS NULL;
     END IF;
 
     -- The caller skips an unfinished stream only if that stream has had the whole budget.
     is_unfinished := finished = 0;
     last_serial := CASE WHEN is_unfinished THEN tasks.firsts[1] ELSE coalesce(tasks.firsts[finished + 1] - 1, tasks.last) END;
     is_at_end := finished = cardinality(tasks.ids) AND tasks.count < tasks_max;
+    IF is_at_end THEN
+        is_unfinished := streamld.archive_deletions(p_budget);
+    END IF;
 END
 $$;

@@ -9,8 +9,8 @@ LEFT JOIN streamld.stream AS s ON s.name = k.name
 WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head)
     AND NOT EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'deleted_copy:' || k.name)
     AND (coalesce(s.head, 0) < k.head
-        OR (k.has_ended AND k.head > 0 AND NOT EXISTS (
-            SELECT 1 FROM streamld.stream_head AS h WHERE h.stream_id = s.id AND h.head = k.head AND h.is_closed))
+        OR (k.has_ended AND k.head > 0 AND NOT (
+            SELECT head = k.head AND is_closed FROM streamld.stream_head WHERE stream_id = s.id ORDER BY generation DESC LIMIT 1))
         OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
             FROM streamld.event AS e
             WHERE e.stream_id = s.id AND e.sequence = k.head) > coalesce(

@@ -1,0 +1,86 @@
+// engines: sqlite postgres
+// builds: release
+//
+// Pattern reads on a store with many deleted streams, after the sweeper has made it possible to skip them.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startGateway } from "../../support/gateway.mjs";
+import { at, call, publish, streamInfo } from "../../support/http.mjs";
+import { brief, patternReaders } from "../../support/pattern_readers.mjs";
+import { psqlOk } from "../../support/postgres.mjs";
+import { sqliteOk } from "../../support/process.mjs";
+import { move } from "../../support/transfer.mjs";
+import { until } from "../../support/wait.mjs";
+
+const jobs = Array.from({ length: 1500 }, (_, n) => `job.${n}`);
+const page = async (gateway, query, limit = 10) => JSON.parse((await call(gateway, "GET", `/events?match=job.*&limit=${limit}&${query}`)).text);
+
+function expireJobs({ engine, store, path }) {
+  const rows = `FROM (VALUES ${jobs.map((job) => `('${job}')`).join(",")}) AS jobs;`;
+  if (engine === "postgres") return psqlOk(store, `SELECT streamld.publish(column1, '1'), streamld.delete_stream(column1) ${rows}`);
+  return sqliteOk(
+    path,
+    `INSERT INTO streamld_publish (stream, payload) SELECT column1, '1' ${rows}
+    INSERT INTO streamld_delete (stream) SELECT column1 ${rows}`,
+  );
+}
+
+function untilSkippable({ engine, store, path }) {
+  const count = () =>
+    engine === "postgres"
+      ? psqlOk(store, "SELECT count(*) FROM streamld.journal WHERE position < 0")
+      : sqliteOk(path, "SELECT sum(substr(key, -19) - value) FROM streamld_meta WHERE key GLOB 'deletion_run.*'");
+  return until(async () => Number(await count()) > 900, "the sweeper has handled the deletions");
+}
+
+async function assertStory(gateway, after, expected) {
+  for (const [name, read] of Object.entries(patternReaders)) {
+    const { items } = await read(gateway, "job.*", after);
+    assert.deepEqual(items.map(brief).sort(), [...expected].sort(), name);
+  }
+}
+
+test("after 1,500 streams have been deleted", async (t) => {
+  const gateway = await startGateway(t);
+  await publish(gateway, "job.first", 1);
+  const { position: before } = await page(gateway, "after=0");
+  await expireJobs(gateway);
+  await publish(gateway, "job.last", 1);
+  await untilSkippable(gateway);
+  const missed = [...jobs.map((job) => `${job}:deleted`), "job.last:1"];
+
+  await t.test("a reader from before is told of each one", () => assertStory(gateway, before, missed));
+
+  await t.test("a new reader gets only the events, in its first page", async () => {
+    await assertStory(gateway, "0", ["job.first:1", "job.last:1"]);
+    for (const start of ["after=0", "last=10"]) {
+      const { events, signals, caughtUp } = await page(gateway, start);
+      assert.deepEqual([events.map(brief), signals, caughtUp], [["job.first:1", "job.last:1"], [], true]);
+    }
+  });
+
+  await t.test("an export keeps their positions, and the imported store is treated at its next start", async (t) => {
+    const copy = await startGateway(t);
+    await copy.stop();
+    await move(gateway, copy);
+    await copy.start();
+
+    await untilSkippable(copy);
+    await assertStory(copy, before, missed);
+  });
+
+  await t.test("a reader that is skipping them is told of a later deletion", async () => {
+    const { position } = await page(gateway, "after=0", 1);
+    await call(gateway, "DELETE", at("job.first"));
+    await publish(gateway, "job.last", 2);
+
+    await assertStory(gateway, position, ["job.last:1", "job.first:deleted", "job.last:2"]);
+  });
+
+  await t.test("a reused name continues after its old head", async () => {
+    await publish(gateway, "job.7", 1);
+
+    assert.equal((await streamInfo(gateway, "job.7")).head, 2);
+  });
+});
