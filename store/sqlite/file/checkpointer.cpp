@@ -23,6 +23,8 @@ constexpr std::chrono::milliseconds restart_patience{250};
 constexpr std::chrono::milliseconds hold_off_max{8000};
 // A busy gateway commits again within this time.
 constexpr std::chrono::milliseconds next_commit_patience{20};
+// The gateway's own reads end much sooner than this.
+constexpr std::chrono::seconds long_read_duration{5};
 
 int mode_of(checkpoint_kind kind) noexcept {
     if (kind == checkpoint_kind::truncate) return SQLITE_CHECKPOINT_TRUNCATE;
@@ -47,7 +49,7 @@ checkpointer::checkpointer(
     space_reserve& space
 )
     : settings_(settings), log_path_(settings.path + "-wal"), wal_bytes_max_(wal_bytes_max),
-      files_(files), space_(space), trouble_(observer) {
+      files_(files), space_(space), observer_(observer), trouble_(observer) {
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -126,7 +128,9 @@ void checkpointer::look_after_log(bool is_idle) {
     log.is_idle = is_idle;
     if (next_checkpoint(log, limits) == checkpoint_kind::none) return;
 
+    const auto started_at = clock::now();
     const progress passed = checkpoint(checkpoint_kind::passive);
+    warn_about_long_read(passed, started_at);
     log.used = passed.log_bytes;
     const auto next = next_checkpoint(log, limits);
     bool is_settled = passed.is_done && next == checkpoint_kind::none;
@@ -139,6 +143,26 @@ void checkpointer::look_after_log(bool is_idle) {
         not_before_ = clock::now() + hold_off_;
     }
     settled_size_ = is_settled ? file_size(log_path_) : 0;
+}
+
+// A passive checkpoint copies every committed page unless a read began before that commit, so the
+// age of an uncopied page is a lower bound for the age of a read. If another process was running a
+// checkpoint, ours proves nothing, and its `log_bytes` is 0.
+void checkpointer::warn_about_long_read(const progress& passive, clock::time_point started_at) {
+    const log_pages log = pages_in_log(*db_);
+    const bool has_restarted = log.salt != sampled_log_.salt;
+    if (has_restarted) has_warned_ = false;
+    if (has_restarted || log.copied >= sampled_log_.used) {
+        sampled_log_ = log;
+        sampled_at_ = clock::now();
+    }
+    const bool has_long_read = started_at - sampled_at_ >= long_read_duration;
+    if (has_long_read && passive.log_bytes > wal_bytes_max_ && !std::exchange(has_warned_, true))
+        observer_.warning(
+            "the write-ahead log has grown to " + std::to_string(passive.log_bytes >> 20) +
+            " MiB because another program has a read transaction open on " + settings_.path +
+            "; end that transaction, or the log will keep growing"
+        );
 }
 
 void checkpointer::look_after_space() {

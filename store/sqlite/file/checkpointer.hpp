@@ -45,6 +45,8 @@ private:
     void serve();
     bool wait(std::chrono::milliseconds at_most);
     void look_after_log(bool is_idle);
+    void
+    warn_about_long_read(const progress& passive, std::chrono::steady_clock::time_point started_at);
     void open();
     void look_after_space();
     void check_statistics();
@@ -56,12 +58,17 @@ private:
     const std::uint64_t wal_bytes_max_;
     held_files& files_;
     space_reserve& space_;
+    store_observer& observer_;
     trouble_report trouble_;
     std::unique_ptr<connection> db_;
     std::uint64_t page_bytes_ = 4096;
     std::uint64_t settled_size_ = 0;        // The log's size when there was nothing left to do.
     std::chrono::milliseconds hold_off_{0}; // After a reader kept us from starting the log over.
     log_pages statistics_checked_at_;       // The log when the file last had no statistics of ours.
+
+    log_pages sampled_log_; // Replaced as soon as all of its pages have been copied.
+    std::chrono::steady_clock::time_point sampled_at_;
+    bool has_warned_ = false; // Since the log last restarted.
 
     std::mutex mutex_;
     std::condition_variable changed_;
