@@ -1,15 +1,17 @@
 // engines: postgres
 // builds: release
 //
-// append_event() and follow_journal() must agree with the general functions for which they stand in.
+// append_event() and follow_journal() must agree with the general functions for which they stand in, and gateways must use them.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
-import { call } from "../../support/http.mjs";
-import { withSql } from "../../support/postgres.mjs";
+import { call, publish } from "../../support/http.mjs";
+import { PostgresServer, withSql } from "../../support/postgres.mjs";
 import { openStore, rowsRead } from "../../support/postgres_schema.mjs";
+import { withSse } from "../../support/sse.mjs";
+import { until } from "../../support/wait.mjs";
 
 const arrays = async (db, text) => (await db.client.query({ text, rowMode: "array" })).rows;
 const follow = (db, after, count, bytes) => db.run("SELECT * FROM streamld.follow_journal($1, $2, $3)", [after, count, bytes]);
@@ -139,4 +141,38 @@ test("append_event() returns and stores the same as append_events()", async (t) 
       }
     }
   });
+});
+
+test("a gateway publishes and follows single events without the general functions", async (t) => {
+  // Nested statements are counted too, because append_event() can itself fall back to append_events().
+  const settings = { shared_preload_libraries: "pg_stat_statements", "pg_stat_statements.track": "all" };
+  const server = await PostgresServer.create(t, { fsync: false, settings });
+  const value = (text, parameters) => withSql(server.url(), (db) => db.value(text, parameters));
+  const callsOf = (name) => value("SELECT coalesce(sum(calls), 0)::int FROM pg_stat_statements WHERE query ~ $1", [`streamld\\.(${name})\\(`]);
+  const generalRead = "read_journal|read_entries";
+  await value("CREATE EXTENSION pg_stat_statements");
+  const gateway = await startGateway(t, { store: server.url() });
+  await value("SELECT pg_stat_statements_reset()");
+  await publish(gateway, "jobs.1", 0);
+
+  await withSse(gateway, "/events?prefix=jobs.&after=0", {}, async (subscriber) => {
+    await subscriber.message();
+    assert.ok((await callsOf("append_events")) > 0, "the creation of the stream is counted");
+    assert.ok((await callsOf(generalRead)) > 0, "the read of the history is counted");
+
+    // The subscriber uses the general read until it has caught up.
+    await until(async () => {
+      await value("SELECT pg_stat_statements_reset()");
+      for (let n = 0; n < 10; n += 1) {
+        await publish(gateway, "jobs.1", n);
+        await subscriber.message();
+      }
+      return (await callsOf(generalRead)) === 0;
+    }, "ten deliveries without the general read");
+
+    assert.equal(await callsOf("append_event"), 10);
+    assert.equal(await callsOf("append_events"), 0);
+    assert.ok((await callsOf("follow_journal")) >= 10);
+  });
+  await gateway.stop();
 });
