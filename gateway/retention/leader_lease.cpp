@@ -16,7 +16,9 @@ constexpr std::chrono::seconds leadership_duration{5};
 constexpr std::chrono::milliseconds leadership_renewal{1500};
 constexpr std::chrono::seconds claim_timeout{1};
 constexpr std::chrono::seconds failure_series_gap{10}; // Longer than any pause between retries.
+constexpr std::chrono::seconds tolerated_failure_min{3};
 constexpr std::chrono::seconds tolerated_failure_max{300};
+constexpr std::chrono::hours tolerance_lifetime{1}; // Several other leaders can fail in this time.
 
 /// A hash of the rules that does not depend on their order.
 std::string group_of(const settings& configured) {
@@ -45,6 +47,7 @@ boost::asio::awaitable<bool> leader_lease::claim(const settings& configured) {
     const auto now = std::chrono::steady_clock::now();
     if (is_held_ && now < renew_at_) co_return true;
     renew_at_ = now + leadership_renewal;
+    if (now >= reset_tolerance_at_) tolerated_failure_ = tolerated_failure_min;
     const bool is_failing = is_held_ && now < last_failure_ + failure_series_gap &&
                             last_failure_ - first_failure_ >= tolerated_failure_;
     claim_.duration = is_failing ? std::chrono::seconds(0) : leadership_duration;
@@ -56,6 +59,7 @@ boost::asio::awaitable<bool> leader_lease::claim(const settings& configured) {
     }
     if (is_failing && !is_held_) {
         tolerated_failure_ = std::min(2 * tolerated_failure_, tolerated_failure_max);
+        reset_tolerance_at_ = now + tolerance_lifetime;
         last_failure_ = {};
     }
     co_return is_held_;

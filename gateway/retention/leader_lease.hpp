@@ -32,8 +32,10 @@ private:
     std::chrono::steady_clock::time_point first_failure_; // Of the latest series.
     std::chrono::steady_clock::time_point last_failure_;
     // This doubles with each handover, because the cause can affect all gateways, and each new
-    // leader checks all streams.
-    std::chrono::seconds tolerated_failure_{3};
+    // leader checks all streams. A success does not reset it, because other batches succeed while
+    // one stream keeps failing. It is reset after a long time without a handover.
+    std::chrono::seconds tolerated_failure_{0};
+    std::chrono::steady_clock::time_point reset_tolerance_at_;
 };
 
 } // namespace streamld::retention
