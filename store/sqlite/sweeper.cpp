@@ -17,9 +17,10 @@ constexpr std::int64_t journal_rows_per_event = 3;
 // Saving the position of the journal's sweep adds a page to the commit, so it is done rarely.
 constexpr std::int64_t unsaved_journal_rows_max = 8192;
 
-// Among the streams to sweep, this id stands for the first search for runs of deletions in a store
-// that an earlier release or an import has written. It mostly reads, so a row costs less.
-constexpr std::int64_t first_search_id = -1;
+// Among the streams to sweep, this id stands for the search for runs among the deletions that an
+// earlier release or an import has written. It mostly reads, so a row costs less.
+constexpr std::int64_t run_search_id = -1;
+constexpr std::int64_t run_search_finished = -1; // Saved instead of a position.
 constexpr std::int64_t searched_rows_per_event = 8;
 
 // A trim holds the write lock, so it leaves further tombstones to the next trim.
@@ -33,7 +34,19 @@ constexpr const char* tombstones_in_range = R"(
     ORDER BY id
     LIMIT ?3)";
 
+std::int64_t saved_position(connection& db, const char* key) {
+    return db.integer("SELECT value FROM streamld_meta WHERE key = ?1", key).value_or(0);
+}
+
 } // namespace
+
+void request_run_search(connection& db) {
+    constexpr const char* sql = R"(
+        UPDATE streamld_meta
+        SET value = (SELECT max(position) FROM streamld_journal)
+        WHERE key = 'run_search' AND value + 0 = ?1)";
+    db.run(sql, run_search_finished);
+}
 
 void request_sweep(connection& db, std::int64_t stream_id) {
     db.run("INSERT OR IGNORE INTO streamld_meta VALUES ('sweep.' || ?1, ?1)", stream_id);
@@ -85,9 +98,9 @@ void sweeper::find_work() {
         streams_.insert(row->integer(0));
     for (const std::int64_t id : requested_sweeps(db_))
         streams_.insert(id);
-    if (!since && find_meta(db_, "has_deletion_runs").empty() &&
+    if (saved_position(db_, "run_search") != run_search_finished &&
         db_.integer("SELECT 1 FROM streamld_deleted LIMIT 1 OFFSET 1000"))
-        streams_.insert(first_search_id);
+        streams_.insert(run_search_id);
 }
 
 void sweeper::sweep(sweep_piece piece, std::int64_t now) {
@@ -103,10 +116,8 @@ void sweeper::sweep(sweep_piece piece, std::int64_t now) {
     }
     if (deletions_ > 0) sweep_runs(std::exchange(deletions_, 0) * journal_rows_per_event);
     if (const auto rows = (piece.rows - left_.rows) * journal_rows_per_event; rows > 0) {
-        if (!journal_position_)
-            journal_position_ =
-                db_.integer("SELECT value FROM streamld_meta WHERE key = 'journal_sweep'");
-        journal_position_ = sweep_journal(db_, journal_position_.value_or(0), rows, false);
+        if (!journal_position_) journal_position_ = saved_position(db_, "journal_sweep");
+        journal_position_ = sweep_journal(db_, *journal_position_, rows, false);
         unsaved_journal_rows_ += rows;
     }
     const bool is_done = finished_.size() == streams_.size();
@@ -122,13 +133,19 @@ void sweeper::committed() noexcept {
 }
 
 // A row in a run dies only if its name is deleted again, so the runs have a slower cycle.
-bool sweeper::sweep_runs(std::int64_t rows) {
-    const std::int64_t after =
-        db_.integer("SELECT value FROM streamld_meta WHERE key = 'deletion_sweep'").value_or(0);
-    const std::int64_t next = sweep_journal(db_, after, rows, true);
-    save_meta(db_, "deletion_sweep", std::to_string(next));
-    if (next <= after) save_meta(db_, "has_deletion_runs", "1");
-    return !find_meta(db_, "has_deletion_runs").empty();
+void sweeper::sweep_runs(std::int64_t rows) {
+    const std::int64_t next = sweep_journal(db_, saved_position(db_, "run_sweep"), rows, true);
+    save_meta(db_, "run_sweep", std::to_string(next));
+}
+
+bool sweeper::search_runs() {
+    const std::int64_t after = saved_position(db_, "run_search");
+    if (after == run_search_finished) return true;
+    const std::int64_t rows = std::exchange(left_.rows, 0) * searched_rows_per_event;
+    const std::int64_t next = sweep_journal(db_, after, rows, false);
+    const bool has_wrapped = next <= after;
+    save_meta(db_, "run_search", std::to_string(has_wrapped ? run_search_finished : next));
+    return has_wrapped;
 }
 
 bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
@@ -148,8 +165,7 @@ bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
                 ORDER BY last
                 LIMIT ?4)
             WHERE created_at < ?3))";
-    if (id == first_search_id)
-        return sweep_runs(std::exchange(left_.rows, 0) * searched_rows_per_event);
+    if (id == run_search_id) return search_runs();
     // The row is read each time, because another gateway may have given the id to a new stream.
     const auto row = db_.query(bounds, id);
     if (!row->step()) return sweep_deleted(id);

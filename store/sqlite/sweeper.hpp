@@ -27,13 +27,14 @@ public:
 private:
     // These reduce the budgets, and return true if nothing is left to delete.
     bool sweep_stream(std::int64_t id, std::int64_t now);
+    bool search_runs();
     bool sweep_deleted(std::int64_t id);
     bool delete_events(std::int64_t id, offset_t through);
     bool compact(std::int64_t id, offset_t after, offset_t horizon);
     bool delete_tombstones(std::int64_t id, offset_t through);
 
-    /// Sweeps the journal including its runs of deletions. Returns true after the first full cycle.
-    bool sweep_runs(std::int64_t rows);
+    /// Sweeps the journal including its runs of deletions.
+    void sweep_runs(std::int64_t rows);
 
     /// Returns the end of the longest part of this range that fits the budget, and deducts that
     /// part.
@@ -50,6 +51,9 @@ private:
     std::optional<std::int64_t> journal_position_;
     std::int64_t unsaved_journal_rows_ = 0;
 };
+
+/// Makes a gateway search the journal for runs of deletions, from its newest row on.
+void request_run_search(connection& db);
 
 /// Lists the stream until it is swept, so that another process finishes if this one ends first.
 void request_sweep(connection& db, std::int64_t stream_id);

@@ -46,6 +46,7 @@ read_newest_in_pattern(shard_services& shard, const access& rights, const name_p
     slice_request wanted{.prefix = names.prefix};
     wanted.from.epoch = journal.epoch;
     wanted.from.place.entry = journal.head;
+    wanted.from.began = journal.head;
     wanted.is_wanted = [&names, &rights](std::string_view stream) {
         return names.has(stream) && rights.may(auth::right::subscribe, stream);
     };

@@ -146,7 +146,8 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
         journal = std::move(tail.page);
         slice.prefetched = std::move(tail.events);
     } else if (std::cmp_greater(wanted.from.began - request.after, limits.page_events_max)) {
-        // The reader needs the deletions after `began`, so this page must end there.
+        // The reader needs the deletions after `began`, so this page must end there. For a short
+        // range, skipping is not worth that extra page.
         journal =
             co_await log.read_journal_without_deletions(std::move(request), read_deadline(limits));
         journal.scanned = std::min(journal.scanned, wanted.from.began);

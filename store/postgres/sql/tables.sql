@@ -211,7 +211,7 @@ ALTER TABLE streamld.key_checkpoint
     ALTER keys SET STORAGE EXTERNAL, ALTER sequences SET STORAGE EXTERNAL, ALTER tombstones SET STORAGE EXTERNAL;
 
 -- The entry of a deletion outlives its neighbors, and would keep an almost empty page in each index. The sweeper therefore
--- archives it by negating `position` and `stream_id`. Archived entries fill their pages, and a read can ignore them.
+-- archives it by negating `position` and `stream_id`. Archived entries share their pages, and a read can ignore them.
 CREATE TABLE streamld.journal (
     position bigint PRIMARY KEY,
     stream_id bigint NOT NULL,

@@ -98,6 +98,7 @@ public:
                 SET position = (SELECT max(position) FROM streamld_journal)
                 WHERE name = ?1)";
             db_->run(set_position, entry.stream);
+            request_run_search(*db_);
             // If the stream has been created again, its entries do not link to the deletion.
             db_->run("UPDATE streamld_stream SET last_position = 0 WHERE name = ?1", entry.stream);
         }

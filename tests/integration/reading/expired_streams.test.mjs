@@ -44,7 +44,7 @@ async function assertStory(gateway, after, expected) {
 test("after 1,500 streams have been deleted", async (t) => {
   const gateway = await startGateway(t);
   await publish(gateway, "job.first", 1);
-  const { position: before } = await page(gateway, "after=0");
+  const { next: before } = await page(gateway, "after=0");
   await expireJobs(gateway);
   await publish(gateway, "job.last", 1);
   await untilSkippable(gateway);
@@ -60,18 +60,17 @@ test("after 1,500 streams have been deleted", async (t) => {
     }
   });
 
-  await t.test("an export keeps their positions, and the imported store is treated at its next start", async (t) => {
+  await t.test("an export keeps their positions, and a running gateway sweeps the imported ones", async (t) => {
     const copy = await startGateway(t);
-    await copy.stop();
     await move(gateway, copy);
-    await copy.start();
+    await publish(copy, "other", 1);
 
     await untilSkippable(copy);
     await assertStory(copy, before, missed);
   });
 
   await t.test("a reader that is skipping them is told of a later deletion", async () => {
-    const { position } = await page(gateway, "after=0", 1);
+    const { next: position } = await page(gateway, "after=0", 1);
     await call(gateway, "DELETE", at("job.first"));
     await publish(gateway, "job.last", 2);
 

@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withSql } from "../../support/postgres.mjs";
 import { openStore, place, rowsRead } from "../../support/postgres_schema.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -39,6 +40,30 @@ async function liveRowsRead(db, work) {
   await db.run("COMMIT");
   return after - before;
 }
+
+test("a key checkpoint that exceeds the sweeper's budget does not stop the archive", async (t) => {
+  const { db } = await openStore(t);
+  await db.run(`${expireJobs(1)}; SELECT streamld.publish('table', '1', 'key' || n) FROM generate_series(1, 4200) AS n; ${place}`);
+
+  await db.run("SELECT streamld.sweep(NULL, 1000)");
+
+  assert.equal(await db.value("SELECT key_count::int FROM streamld.key_checkpoint"), 4200);
+  assert.equal(await db.value("SELECT min(position)::int FROM streamld.journal"), -2);
+});
+
+test("a poll beside a long transaction reads only the new deletions, including that transaction's", async (t) => {
+  const { db, url } = await openStore(t);
+  const snapshot = await withSql(url, async (slow) => {
+    await slow.run("BEGIN; SELECT streamld.publish('slow', '1'), streamld.delete_stream('slow')");
+    await db.run(expireJobs(99));
+    const before = await db.value("SELECT pg_current_snapshot()::text");
+    await slow.run("COMMIT");
+    return before;
+  });
+
+  const poll = async () => assert.deepEqual(await db.run("SELECT name FROM streamld.changed_streams($1, 198, 100)", [snapshot]), [{ name: "slow" }]);
+  assert.ok((await rowsRead(db, "deleted%", poll)) < 10);
+});
 
 test("archived deletions", async (t) => {
   const { db } = await openStore(t);

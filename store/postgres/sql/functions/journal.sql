@@ -141,8 +141,9 @@ BEGIN
     UNION ALL
     SELECT name, head, false, stream_id
     FROM streamld.deleted_stream
-    WHERE changed >= pg_snapshot_xmin(p_snapshot) AND changed < pg_snapshot_xmax(pg_current_snapshot())
-        AND NOT pg_visible_in_snapshot(changed, p_snapshot)
+    WHERE changed >= pg_snapshot_xmax(p_snapshot) AND changed < pg_snapshot_xmax(pg_current_snapshot())
+    UNION ALL
+    SELECT name, head, false, stream_id FROM streamld.deleted_stream WHERE changed = ANY (ARRAY(SELECT pg_snapshot_xip(p_snapshot)))
     LIMIT p_limit;
 END
 $$;

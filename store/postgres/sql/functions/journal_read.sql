@@ -1,5 +1,11 @@
 -- Reading the journal. The position of an archived deletion is negative (see tables.sql), and its `place` is not.
 
+-- The number of entries at the journal's end that are never archived, so that follow_journal() can ignore the archive.
+CREATE OR REPLACE FUNCTION streamld.unarchived_entries()
+RETURNS int
+LANGUAGE sql IMMUTABLE
+AS 'SELECT 512';
+
 -- Returns the lowest p_count positions of these streams after p_after. It widens a range of positions until the range has
 -- enough entries, because reading p_count entries of every stream would be too expensive. It omits archived deletions.
 CREATE OR REPLACE FUNCTION streamld.merge_entries(p_ids bigint[], p_after bigint, p_head bigint, p_count bigint)
@@ -49,7 +55,8 @@ AS $$
     SELECT position FROM streamld.journal WHERE stream_id = ANY (ARRAY(SELECT -unnest(p_ids))) AND -position > p_after
 $$;
 
--- Only earlier gateways call this function. They cannot read archived deletions, but use read_journal() if it has no row.
+-- Only earlier gateways call this function. Their query cannot find an archived deletion, so in that case the function
+-- returns no row, which makes the query fall back to read_journal().
 CREATE OR REPLACE FUNCTION streamld.merge_positions(p_ids bigint[], p_after bigint, p_head bigint, p_count bigint)
 RETURNS SETOF bigint[]
 LANGUAGE sql STABLE ROWS 1
@@ -121,12 +128,12 @@ END
 $$;
 
 -- Implements journal_request (store/journal.hpp). Returns at most p_count entries, followed by a row without `kind` whose
--- `place` says how far the journal was searched.
+-- `place` says how far the journal was searched. With a higher ROWS, the caller's subqueries could trigger JIT compilation.
 CREATE OR REPLACE FUNCTION streamld.read_entries(
     p_after bigint, p_prefix text, p_count bigint, p_wanted_streams text[], p_wanted_prefixes text[], p_with_deletions boolean
 )
 RETURNS TABLE (place bigint, kind smallint, stream text, epoch text, after bigint, through bigint)
-LANGUAGE plpgsql STABLE
+LANGUAGE plpgsql STABLE ROWS 1
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_sort = off SET jit = off
 AS $$
@@ -264,6 +271,6 @@ BEGIN
         ) AS e ON true
         OFFSET 0
     ) AS entry ON true
-    WHERE placed BETWEEN 0 AND p_count - 1 AND state.head - p_after < least(p_count, 512) AND p_after >= 0;
+    WHERE placed BETWEEN 0 AND p_count - 1 AND state.head - p_after < least(p_count, streamld.unarchived_entries()) AND p_after >= 0;
 END
 $$;

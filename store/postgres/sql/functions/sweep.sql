@@ -221,7 +221,7 @@ END
 $$;
 
 -- Archives the deletions (see tables.sql) in the next part of the journal, and returns true if more parts remain. The
--- newest 512 entries stay for follow_journal().
+-- newest entries stay.
 CREATE OR REPLACE FUNCTION streamld.archive_deletions(p_budget bigint)
 RETURNS boolean
 LANGUAGE plpgsql
@@ -230,11 +230,13 @@ DECLARE
     done bigint;
     target bigint;
 BEGIN
-    SELECT coalesce((SELECT value::bigint FROM streamld.meta WHERE key = 'deletions_archived'), 0), head - 512
+    SELECT coalesce((SELECT value::bigint FROM streamld.meta WHERE key = 'deletions_archived'), 0),
+        head - streamld.unarchived_entries()
     INTO done, target
     FROM streamld.journal_head
     ORDER BY head DESC
     LIMIT 1;
+    -- Smaller steps would make every round of a quiet store write.
     IF NOT FOUND OR target - done < 512 THEN
         RETURN false;
     END IF;
@@ -275,6 +277,7 @@ SET enable_sort = off SET jit = off
 AS $$
 DECLARE
     tasks_max bigint := p_budget / 8 + 1; -- The end of a stream costs 8.
+    checkpoint_cost bigint := 0;
     tasks record;
     finished int;
     stream record;
@@ -334,8 +337,9 @@ BEGIN
         CROSS JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = u.id ORDER BY generation DESC LIMIT 1) AS h
         WHERE h.head - h.floor >= 2048 OR (SELECT true FROM streamld.key_checkpoint WHERE stream_id = u.id)
     LOOP
-        p_budget := p_budget - streamld.checkpoint_keys(stream.stream_id, stream.floor, stream.head, stream.purged_through);
-        IF p_budget <= 0 THEN
+        checkpoint_cost := checkpoint_cost
+            + streamld.checkpoint_keys(stream.stream_id, stream.floor, stream.head, stream.purged_through);
+        IF checkpoint_cost >= p_budget THEN
             finished := stream.place;
             EXIT;
         END IF;
