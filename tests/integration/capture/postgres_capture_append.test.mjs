@@ -1,12 +1,12 @@
 // engines: postgres
 // builds: release
 //
-// A load appends rows directly to their streams, and queues only those that it cannot append. No gateway runs here.
+// A load appends rows directly to their streams, and queues only those that it cannot append.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { captureTools } from "../../support/capture.mjs";
-import { runToEnd } from "../../support/gateway.mjs";
+import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { freshDatabase, withSql } from "../../support/postgres.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -59,6 +59,18 @@ for (const stream of ["t", template]) {
     assert.equal((await runToEnd(["verify", url])).code, 0);
   });
 }
+
+test("a gateway's repair queues its rows, because only the relay waits for the check for a restore", async (t) => {
+  const { sql, load, history, hasUsedQueue, url } = await createTable(t, "VALUES ('1', 'a', '1')");
+  await load();
+  await sql("ALTER TABLE t DISABLE TRIGGER USER; UPDATE t SET value = '2'; ALTER TABLE t ENABLE TRIGGER USER");
+  assert.equal(await hasUsedQueue(), false);
+
+  const gateway = await startGateway(t, { store: url });
+  await until(async () => (await history("t.a")) === "1=1 1=2", "the repair");
+  await gateway.stop();
+  assert.equal(await hasUsedQueue(), true);
+});
 
 test("changes that commit during a batch follow its rows", async (t) => {
   const { duringLoad, history } = await createTable(t, "VALUES ('1', 'a', '1'), ('2', 'b', '1'), ('3', 'c', '1')");
