@@ -69,6 +69,10 @@ public:
     virtual void remove(const capture_plan& plan) = 0;
     /// Creates the store and the objects that all captures share. The rest need them.
     virtual void prepare() = 0;
+
+    /// For a gateway: makes the updates that only improve speed, unless a lock prevents them.
+    virtual void update_shared_objects() {}
+
     /// Keeps a problem listed until the next load. Fails if the capture has changed meanwhile.
     virtual void record_problem(const capture_status& capture, const std::string& code) = 0;
     /// Returns false if another holder has the lease.

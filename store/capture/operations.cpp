@@ -201,6 +201,7 @@ repair_report repair_capture(
     // The script of a legacy capture has replaced some shared objects, too.
     const bool upgrades = db->generation() != capture_generation::current || seen.columns.empty();
     if (upgrades && may_repair) db->prepare();
+    if (may_repair) db->update_shared_objects();
     if (db->generation() < capture_generation::previous) return {};
     const capture_list captures = db->status();
     const capture_status* status = captures.find(seen.stream);

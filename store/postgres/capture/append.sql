@@ -21,6 +21,7 @@ AS $$
 DECLARE
     batch record;
     appended record;
+    saved record;
 BEGIN
     SELECT
         -- One element per stream.
@@ -28,7 +29,7 @@ BEGIN
         array_agg(stream_index) FILTER (WHERE is_last) AS indexes,
         array_agg(ordinal) FILTER (WHERE is_last) AS counts,
         array_agg(coalesce((
-            SELECT head FROM streamld.capture_head WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = stream)
+            SELECT head FROM streamld.stream_identity, streamld.capture_saved_head(id) WHERE name = stream
         ), 0)) FILTER (WHERE is_last) AS saved_heads,
         -- One element per event.
         array_agg(stream_index) AS stream_indexes, array_agg(ordinal) AS ordinals, array_agg(key) AS keys,
@@ -56,12 +57,18 @@ BEGIN
             batch.keys, array_fill(false, ARRAY[cardinality(p_keys)]), batch.types, batch.payloads, '{}', '{}', 0)
     ) AS a (name);
 
-    INSERT INTO streamld.capture_head (stream_id, head)
-    SELECT (SELECT id FROM streamld.stream_identity WHERE name = stream), head
-    FROM unnest(batch.streams, appended.heads) AS u (stream, head)
-    WHERE head IS NOT NULL
-    ON CONFLICT (stream_id) DO UPDATE
-    SET head = excluded.head;
+    -- ON CONFLICT would read every retained version of the row.
+    FOR saved IN
+        SELECT i.id, u.head, (SELECT head_row FROM streamld.capture_saved_head(i.id))
+        FROM unnest(batch.streams, appended.heads) AS u (stream, head)
+        CROSS JOIN LATERAL (SELECT id FROM streamld.stream_identity WHERE name = stream LIMIT 1) AS i
+        WHERE u.head IS NOT NULL
+    LOOP
+        UPDATE streamld.capture_head SET head = saved.head WHERE ctid = saved.head_row;
+        IF NOT FOUND THEN
+            INSERT INTO streamld.capture_head (stream_id, head) VALUES (saved.id, saved.head);
+        END IF;
+    END LOOP;
 
     -- A JSON column can exceed the limit of 64 levels, so gateways must check a payload with more brackets than that.
     IF true = ANY (batch.may_be_deep) THEN

@@ -37,7 +37,13 @@ constexpr const char* inspect_target_stream = R"(
 SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed AND NOT $3, r.name IS NOT NULL, r.keep_latest,
     $3 AND EXISTS (SELECT 1 FROM streamld.retention_rule WHERE name > $1 AND name < $2 AND NOT keep_latest)
 FROM (SELECT) AS always
-LEFT JOIN streamld.stream_head AS h ON h.stream_id = (SELECT id FROM streamld.stream_identity WHERE name >= $1 AND name < $2 LIMIT 1)
+LEFT JOIN (
+    SELECT *
+    FROM streamld.stream_head
+    WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name >= $1 AND name < $2 LIMIT 1)
+    ORDER BY generation DESC
+    LIMIT 1
+) AS h ON true
 LEFT JOIN streamld.retention_rule AS r ON r.is_prefix = $3 AND r.name = $1)";
 
 constexpr const char* list_trigger_functions = R"(
@@ -242,6 +248,13 @@ public:
     void prepare() override {
         session_.prepare_store();
         session_.change_schema([&] { db_.run_script(shared_capture_sql()); });
+        if (!session_.options().is_gateway) try_run(add_capture_indexes_sql());
+    }
+
+    void update_shared_objects() override {
+        const result updates = db_.ask(find_capture_updates);
+        if (updates.boolean(0, 0) && !try_run(shared_capture_sql())) return;
+        if (updates.boolean(0, 1)) try_run(add_capture_indexes_sql());
     }
 
     void record_problem(const capture_status& capture, const std::string& code) override {
@@ -311,6 +324,10 @@ public:
     }
 
 private:
+    bool try_run(const std::string& script) {
+        return session_.try_change_schema([&] { db_.run_script(script); });
+    }
+
     void require_ownership(const std::string& table) {
         const result found = db_.ask(find_other_owner, {table});
         if (found.rows() == 0) return;

@@ -125,7 +125,7 @@ void load_capture(capture_session& session, const capture_plan& plan) {
     loader.publish_removed_keys();
     loader.publish_changed_rows();
     loader.finish();
-    // Until the next vacuum, each poll would pass the deleted entries of the load.
+    // This frees the space of the entries that the load has queued.
     if (!session.options().is_gateway)
         session.db().run_script("VACUUM (SKIP_LOCKED) streamld.capture_queue");
 }
@@ -136,7 +136,11 @@ void drain_capture(capture_session& session, const std::string& stream) {
         db.ask("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
     if (scope.rows() == 0) return;
     std::vector<std::string> bounds = scope.texts(0);
-    const std::string queued = " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
+    // A comparison can run before the functions of an earlier script have been replaced.
+    const bool is_earlier = db.ask("SELECT to_regproc('streamld.capture_entries')").is_null(0, 0);
+    const std::string queued = std::string(" FROM streamld.") +
+                               (is_earlier ? "capture_queue" : "capture_entries($1, $2)") +
+                               R"( WHERE stream COLLATE "C" >= $1 AND stream COLLATE "C" < $2)";
     bounds.push_back(db.ask("SELECT coalesce(max(serial), 0)::text" + queued, bounds).text(0, 0));
     const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
     for (std::string first, after; !(first = db.ask(find_first, bounds).first_text()).empty();) {

@@ -116,7 +116,7 @@ AS $$
                 AND streamld.capture_is_valid_key(key) AND streamld.capture_payload_problem(payload) IS NULL AS can_append
             FROM (%s) AS c (place, stream, key, payload)
             WHERE stream || chr(1) || key COLLATE "C" NOT IN (SELECT unnest(ARRAY(
-                SELECT stream || chr(1) || key FROM streamld.capture_queue WHERE stream >= %L AND stream < %L AND key <> '')))),
+                SELECT stream || chr(1) || key FROM streamld.capture_entries(%L, %L) WHERE key <> '')))),
         skipped AS MATERIALIZED (
             SELECT unnest(streamld.capture_try_append(array_agg(stream), array_agg(key), array_agg(payload))) FROM correction WHERE can_append)
         SELECT place, stream, key, payload

@@ -121,7 +121,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     find_pending.allow_prepare();
     const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
     if (pending.rows() == 0) {
-        // The poll becomes slow while an old snapshot retains the queue's deleted rows.
+        // Without the list of progress.sql, the poll passes the rows that a snapshot retains.
         const auto elapsed = std::chrono::duration_cast<milliseconds>(clock::now() - started);
         co_return std::clamp(4 * elapsed, relay_pause, relay_pause_max);
     }
@@ -164,6 +164,12 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
         status_expires_ = clock::now() + status_age_max;
         for (int row = 0; row < rows.rows(); ++row)
             needs_inspection |= may_write && rows.text(row, rows.columns() - 1) == "true";
+        if (may_write && generation_ == capture_generation::current && !captures_.empty()) {
+            // The repair of any one capture updates the shared objects.
+            query find_updates(find_capture_updates);
+            const result updates = co_await ask(db, std::move(find_updates), until);
+            captures_.front().is_outdated |= updates.boolean(0, 0) || updates.boolean(0, 1);
+        }
     }
     stamp_ = needs_inspection ? "" : stamp;
     observer_.captures_inspected(captures_);

@@ -14,19 +14,28 @@ BEGIN
 END
 $$;
 
--- Returns the captures that have queued changes. Gateways poll it.
+-- Returns the captures for which capture_relay() may have work. Gateways poll it. They take a version that does not
+-- mention capture_queued for that of an earlier script.
 CREATE OR REPLACE FUNCTION streamld.capture_backlog()
 RETURNS SETOF text
 LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $$
+DECLARE
+    queued record := streamld.capture_queued();
 BEGIN
-    RETURN QUERY
-    SELECT s.capture
-    FROM streamld.capture_scope AS s
-    CROSS JOIN LATERAL (
-        SELECT 1 FROM streamld.capture_queue WHERE stream >= s.low AND stream < s.high ORDER BY stream DESC, serial DESC LIMIT 1
-    ) AS q;
+    IF queued.firsts IS NULL THEN
+        RETURN QUERY
+        SELECT capture
+        FROM streamld.capture_scope
+        WHERE queued.is_unsaved
+            OR (SELECT true FROM streamld.capture_queue WHERE stream >= low AND stream < high ORDER BY stream DESC, serial DESC LIMIT 1);
+    ELSIF queued.firsts <> '{}' THEN
+        RETURN QUERY
+        SELECT capture
+        FROM streamld.capture_scope
+        WHERE EXISTS (SELECT 1 FROM jsonb_object_keys(queued.firsts) AS name WHERE name >= low AND name < high);
+    END IF;
 END
 $$;
 
@@ -36,9 +45,14 @@ RETURNS numeric
 LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 AS $$
+DECLARE
+    firsts constant jsonb := (streamld.capture_queued()).firsts;
 BEGIN
     RETURN (
-        SELECT max((SELECT max(serial) FROM streamld.capture_queue WHERE stream = name COLLATE "C" AND serial <= p_through))
+        SELECT max((
+            SELECT max(serial)
+            FROM streamld.capture_queue
+            WHERE stream = name COLLATE "C" AND serial BETWEEN streamld.capture_first_serial(firsts, name) AND p_through))
         FROM unnest(p_stream || ARRAY(SELECT prefix FROM streamld.capture_scope WHERE starts_with(p_stream, prefix))) AS name);
 END
 $$;
@@ -56,26 +70,28 @@ END
 $$;
 
 -- Removes the entries under a template's bare prefix. Each TRUNCATE is copied to every stream that may have rows.
-CREATE OR REPLACE FUNCTION streamld.capture_distribute(p_scope streamld.capture_scope)
+CREATE OR REPLACE FUNCTION streamld.capture_distribute(p_capture text, p_first numeric)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
 DECLARE
+    scope streamld.capture_scope;
     removed record;
 BEGIN
-    WITH entry AS (DELETE FROM streamld.capture_queue WHERE stream = p_scope.prefix RETURNING *)
+    SELECT * INTO scope FROM streamld.capture_scope WHERE capture = p_capture;
+    WITH entry AS (DELETE FROM streamld.capture_queue WHERE stream = scope.prefix AND serial >= p_first RETURNING *)
     SELECT array_agg(serial) FILTER (WHERE is_truncate) AS truncates, count(payload) AS invalid_rows,
         max(key) FILTER (WHERE payload IS NOT NULL) AS invalid_key
     INTO removed
     FROM entry;
-    PERFORM streamld.capture_count_failures(p_scope.capture, 'invalid-stream', removed.invalid_rows, removed.invalid_key);
+    PERFORM streamld.capture_count_failures(p_capture, 'invalid-stream', removed.invalid_rows, removed.invalid_key);
 
     INSERT INTO streamld.capture_queue (serial, stream, key, is_truncate)
     SELECT unnest(removed.truncates), name, '', true
     FROM (
-        SELECT name FROM streamld.stream_identity WHERE name > p_scope.low AND name < p_scope.high
+        SELECT name FROM streamld.stream_identity WHERE name > scope.low AND name < scope.high
         UNION
-        SELECT stream FROM streamld.capture_queue WHERE stream > p_scope.low AND stream < p_scope.high
+        SELECT stream FROM streamld.capture_entries(scope.low, scope.high) WHERE stream <> scope.prefix
     ) AS tenant
     WHERE removed.truncates IS NOT NULL;
 END
@@ -161,6 +177,9 @@ SET enable_sort = off SET enable_hashjoin = off SET enable_mergejoin = off SET j
 AS $$
 DECLARE
     scope streamld.capture_scope;
+    queued record;
+    listed text[];
+    visited int := 0;
     name text COLLATE "C";
     locked streamld.stream_head;
     entry record;
@@ -173,22 +192,42 @@ DECLARE
     stream_indexes int[] := '{}';
     keys text[] := '{}';
     payloads text[] := '{}';
+    problems text[];
+    problem_keys text[];
 BEGIN
     IF NOT streamld.capture_lock(p_capture, p_wait) THEN
         RETURN NULL;
     END IF;
     SELECT * INTO scope FROM streamld.capture_scope WHERE capture = p_capture;
-    IF scope.prefix IS NOT NULL THEN
-        PERFORM streamld.capture_distribute(scope) WHERE EXISTS (SELECT 1 FROM streamld.capture_queue WHERE stream = scope.prefix);
+    -- A caller that waits takes many steps in one transaction, and would search all of its own entries at each step.
+    SELECT * INTO queued FROM streamld.capture_queued() WHERE NOT p_wait;
+    IF scope.prefix IS NOT NULL AND streamld.capture_first_serial(queued.firsts, scope.prefix) IS NOT NULL THEN
+        PERFORM streamld.capture_distribute(p_capture, streamld.capture_first_serial(queued.firsts, scope.prefix));
+        SELECT * INTO queued FROM streamld.capture_queued() WHERE NOT p_wait;
     END IF;
 
     name := greatest(p_after, scope.prefix);
+    listed := ARRAY(
+        SELECT stream
+        FROM jsonb_object_keys(queued.firsts) AS stream
+        WHERE stream > name AND stream >= scope.low AND stream < scope.high
+        ORDER BY stream COLLATE "C");
     WHILE budget > 0 LOOP
-        name := (SELECT stream FROM streamld.capture_queue WHERE stream > name AND stream >= scope.low AND stream < scope.high ORDER BY stream LIMIT 1);
+        IF queued.firsts IS NULL THEN
+            name := (SELECT stream FROM streamld.capture_queue WHERE stream > name AND stream >= scope.low AND stream < scope.high ORDER BY stream LIMIT 1);
+        ELSE
+            visited := visited + 1;
+            name := listed[visited];
+            -- An outdated list must not bring back a deleted stream.
+            IF name IS NOT NULL THEN
+                PERFORM FROM streamld.capture_queue WHERE stream = name AND serial >= (queued.firsts -> name)::numeric LIMIT 1;
+                CONTINUE WHEN NOT FOUND;
+            END IF;
+        END IF;
         EXIT WHEN name IS NULL;
         locked := streamld.capture_lock_stream(name, p_wait);
         CONTINUE WHEN locked.stream_id IS NULL;
-        IF locked.head <> coalesce((SELECT head FROM streamld.capture_head WHERE stream_id = locked.stream_id), 0) THEN
+        IF locked.head <> coalesce((SELECT head FROM streamld.capture_saved_head(locked.stream_id)), 0) THEN
             PERFORM streamld.capture_check_heads(ARRAY[name]);
             PERFORM streamld.capture_save_heads(ARRAY[locked.stream_id]);
         END IF;
@@ -198,12 +237,21 @@ BEGIN
 
         -- A change must not overtake a TRUNCATE that has committed since capture_distribute().
         FOR entry IN
-            SELECT ctid, is_truncate, key, payload, problem
+            SELECT ctid, *, (SELECT pg_current_snapshot()) AS snapshot
             FROM streamld.capture_queue
-            WHERE stream = name
-                AND serial < coalesce((SELECT min(serial) FROM streamld.capture_queue WHERE stream = scope.prefix AND is_truncate), 'NaN')
+            WHERE stream = name AND serial >= streamld.capture_first_serial(queued.firsts, name)
+                AND serial < coalesce((
+                    SELECT min(serial)
+                    FROM streamld.capture_queue
+                    WHERE stream = scope.prefix AND serial >= streamld.capture_first_serial(queued.firsts, scope.prefix) AND is_truncate), 'NaN')
             ORDER BY serial
         LOOP
+            -- A change that has committed since capture_queued() can follow one that the list does not cover.
+            IF queued.firsts IS NOT NULL THEN
+                EXIT WHEN NOT pg_visible_in_snapshot(entry.written, queued.snapshot)
+                    AND pg_visible_in_snapshot(entry.written, entry.snapshot)
+                    AND entry.written IS DISTINCT FROM pg_current_xact_id_if_assigned();
+            END IF;
             IF locked.is_closed THEN
                 entry.problem := 'stream-closed';
             ELSIF entry.is_truncate THEN
@@ -231,7 +279,8 @@ BEGIN
                 entry.problem := 'invalid-key';
             END IF;
             IF entry.problem IS NOT NULL THEN
-                PERFORM streamld.capture_count_failures(p_capture, entry.problem, 1, entry.key);
+                problems := array_append(problems, entry.problem);
+                problem_keys := array_append(problem_keys, entry.key);
             END IF;
             taken := array_append(taken, entry.ctid);
             budget := budget - 1;
@@ -241,6 +290,12 @@ BEGIN
 
     PERFORM streamld.capture_append_changes(streams, ids, floors, stream_indexes, keys, payloads);
     DELETE FROM streamld.capture_queue WHERE ctid = ANY (taken);
+    IF problems IS NOT NULL THEN
+        PERFORM streamld.capture_count_failures(p_capture, problem, count(*), problem_keys[max(place)])
+        FROM unnest(problems) WITH ORDINALITY AS u (problem, place)
+        GROUP BY problem;
+    END IF;
+    PERFORM streamld.capture_save_progress(queued.firsts, queued.snapshot, queued.is_unsaved);
     RETURN CASE WHEN name IS NULL AND is_finished THEN NULL ELSE coalesce(name, '') END;
 END
 $$;

@@ -60,6 +60,8 @@ std::string shared_statements() {
           "encode",
           "fingerprint",
           "state",
+          "indexes",
+          "progress",
           "streams",
           "append",
           "relay",
@@ -99,6 +101,11 @@ std::string attach_statements(const capture_plan& plan, bool sets_rule) {
 
 std::string shared_capture_sql() {
     return single_statement(shared_statements());
+}
+
+std::string add_capture_indexes_sql() {
+    return "SET LOCAL streamld.add_indexes = on;\n" +
+           single_statement(std::string(embedded_sql("postgres/capture/indexes.sql")));
 }
 
 std::string capture_arguments_sql(const capture_plan& plan) {

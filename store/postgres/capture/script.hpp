@@ -11,6 +11,9 @@ namespace streamld::store::postgres {
 /// Creates or replaces the objects that all captures share.
 [[nodiscard]] std::string shared_capture_sql();
 
+/// Adds the indexes that the tables of an earlier script lack. It blocks all captured writes.
+[[nodiscard]] std::string add_capture_indexes_sql();
+
 /// The arguments `p_table` and `p_spec`.
 [[nodiscard]] std::string capture_arguments_sql(const capture_plan& plan);
 

@@ -35,11 +35,15 @@ void capture_session::prepare_store() {
 
 void capture_session::change_schema(const std::function<void()>& work) {
     const auto deadline = std::chrono::steady_clock::now() + capture_lock_patience;
-    while (!try_transaction(begin_schema_change, blocking_lock_timeout, work)) {
+    while (!try_change_schema(work)) {
         if (options_.is_gateway || std::chrono::steady_clock::now() >= deadline) throw_locked();
         report(options_.watch, {});
         std::this_thread::sleep_for(blocking_lock_pause);
     }
+}
+
+bool capture_session::try_change_schema(const std::function<void()>& work) {
+    return try_transaction(begin_schema_change, blocking_lock_timeout, work);
 }
 
 void capture_session::transact(const std::function<void()>& work) {

@@ -25,6 +25,9 @@ public:
     /// Runs a transaction that can block writers. The command repeats it until it gets its locks.
     void change_schema(const std::function<void()>& work);
 
+    /// Makes one attempt, and returns false if a lock was not available in time.
+    bool try_change_schema(const std::function<void()>& work);
+
     /// Runs a transaction whose locks block no writer. It has no time limit.
     void transact(const std::function<void()>& work);
     result

@@ -12,6 +12,14 @@ const char* const find_capture_generation = R"(
         END::bigint,
         current_setting('transaction_read_only') = 'off')";
 
+const char* const find_capture_updates = R"(
+    SELECT is_owner AND strpos(prosrc, 'capture_queued') = 0,
+        is_owner AND CASE WHEN to_regclass('streamld.capture_queue_written') IS NULL THEN
+            pg_relation_size('streamld.capture_queue') <= 128 << 20 AND pg_relation_size('streamld.capture_head') <= 8 << 20
+        END IS TRUE
+    FROM pg_proc, pg_has_role(proowner, 'USAGE') AS is_owner
+    WHERE oid = 'streamld.capture_backlog'::regproc)";
+
 capture_generation capture_generation_of(const result& row) {
     return static_cast<capture_generation>(row.integer(0, 0));
 }

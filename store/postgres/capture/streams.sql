@@ -60,7 +60,7 @@ DECLARE
             SELECT (
                 SELECT true
                 FROM streamld.event
-                WHERE stream_id = i.id AND sequence > coalesce((SELECT head FROM streamld.capture_head WHERE stream_id = i.id), 0)
+                WHERE stream_id = i.id AND sequence > coalesce((SELECT head FROM streamld.capture_saved_head(i.id)), 0)
                     AND length(key) > 0
                 ORDER BY sequence
                 LIMIT 1)

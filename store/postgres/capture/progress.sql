@@ -1,0 +1,141 @@
+-- Finding the entries of the queue without passing the deleted ones, which any open snapshot retains.
+--
+-- capture_progress lists the streams that had entries in one snapshot, each with its lowest serial. All other entries
+-- belong to transactions that this snapshot does not show. That stays true whoever adds or removes entries, so the
+-- triggers and relays of earlier scripts need not know the table. Without a usable list, readers scan the primary key.
+
+IF to_regclass('streamld.capture_progress') IS NULL THEN
+    CREATE TABLE streamld.capture_progress (
+        step bigint PRIMARY KEY, -- The table has one row, whose newest version has the highest step.
+        snapshot pg_snapshot,
+        firsts jsonb,            -- {stream: serial}, or NULL if too many streams had entries.
+        rebuild_at timestamptz,  -- When to try again in that case.
+        -- A restored dump has foreign transaction IDs. These columns then differ from xmin and from the queue's OID.
+        written xid8,
+        queue oid
+    )
+    WITH (autovacuum_vacuum_threshold = 500, autovacuum_vacuum_cost_delay = 0, vacuum_truncate = false);
+END IF;
+INSERT INTO streamld.capture_progress (step) SELECT 0 WHERE NOT EXISTS (TABLE streamld.capture_progress);
+
+-- Returns a lower bound of the serials of each stream that may have entries in the caller's snapshot, or NULL if the
+-- streams are unknown. `is_unsaved` says that the relay should save the result, or rebuild the list if it is NULL.
+CREATE OR REPLACE FUNCTION streamld.capture_queued(OUT firsts jsonb, OUT snapshot pg_snapshot, OUT is_unsaved boolean)
+LANGUAGE plpgsql STABLE
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $$
+DECLARE
+    entries_max constant int := 100000;
+    saved record;
+    running xid8;
+    low xid8;
+    -- The inclusive ranges of the transaction IDs to search.
+    lows xid8[];
+    highs xid8[];
+BEGIN
+    snapshot := pg_current_snapshot();
+    SELECT p.*, p.xmin = p.written::xid AND p.queue = 'streamld.capture_queue'::regclass AS is_local,
+        ARRAY(SELECT id FROM pg_snapshot_xip(p.snapshot) AS id WHERE pg_visible_in_snapshot(id, capture_queued.snapshot)) AS ended,
+        ARRAY(SELECT pg_snapshot_xip(capture_queued.snapshot)) AS running
+    INTO saved
+    FROM streamld.capture_progress AS p
+    ORDER BY step DESC
+    LIMIT 1;
+    IF saved.is_local IS NOT TRUE OR saved.firsts IS NULL THEN
+        is_unsaved := FOUND AND to_regclass('streamld.capture_queue_written') IS NOT NULL
+            AND (saved.is_local IS NOT TRUE OR saved.rebuild_at <= clock_timestamp());
+        RETURN;
+    END IF;
+
+    -- A snapshot never lists its own transaction. The ranges omit the other running ones, which can have many entries.
+    lows := saved.ended || array_remove(ARRAY[pg_current_xact_id_if_assigned()], NULL);
+    highs := lows;
+    low := least(pg_snapshot_xmax(saved.snapshot), saved.written);
+    FOREACH running IN ARRAY saved.running || pg_snapshot_xmax(snapshot) LOOP
+        CONTINUE WHEN running < low;
+        lows := lows || low;
+        highs := highs || (running::text::bigint - 1)::text::xid8;
+        low := (running::text::bigint + 1)::text::xid8;
+    END LOOP;
+
+    SELECT count(*) > 0,
+        CASE WHEN coalesce(sum(entries), 0) < entries_max THEN
+            saved.firsts || coalesce(jsonb_object_agg(stream, least(first, (saved.firsts -> stream)::numeric)), '{}')
+        END
+    INTO is_unsaved, firsts
+    FROM (
+        SELECT stream, min(serial) AS first, count(*) AS entries
+        FROM (
+            SELECT q.*
+            FROM (SELECT unnest(lows), unnest(highs)) AS r (low, high)
+            CROSS JOIN LATERAL (SELECT stream, serial FROM streamld.capture_queue WHERE written BETWEEN r.low AND r.high OFFSET 0) AS q
+            LIMIT entries_max
+        ) AS entry
+        GROUP BY stream
+    ) AS added;
+END
+$$;
+
+-- Returns the lowest serial that a stream's entries can have, or NULL if it has none.
+CREATE OR REPLACE FUNCTION streamld.capture_first_serial(p_firsts jsonb, p_stream text)
+RETURNS numeric
+LANGUAGE sql IMMUTABLE
+AS $$
+    SELECT CASE WHEN p_firsts IS NULL THEN -1e30 ELSE (p_firsts -> p_stream)::numeric END
+$$;
+
+-- Returns the entries of the streams from p_low up to, but not including, p_high.
+CREATE OR REPLACE FUNCTION streamld.capture_entries(p_low text, p_high text)
+RETURNS TABLE (stream text, serial numeric, key text)
+LANGUAGE sql STABLE
+AS $$
+    SELECT entry.*
+    FROM streamld.capture_queued() AS queued
+    CROSS JOIN LATERAL (
+        SELECT q.*
+        FROM jsonb_each(queued.firsts) AS f (name, first)
+        CROSS JOIN LATERAL (SELECT stream, serial, key FROM streamld.capture_queue WHERE stream = name AND serial >= first::numeric OFFSET 0) AS q
+        WHERE name COLLATE "C" >= p_low AND name COLLATE "C" < p_high
+        UNION ALL
+        (SELECT stream, serial, key FROM streamld.capture_queue WHERE queued.firsts IS NULL AND stream >= p_low AND stream < p_high OFFSET 0)
+    ) AS entry
+$$;
+
+-- Saves a result of capture_queued() without the entries that have been removed since, or rebuilds the list. It never
+-- waits, because an older list is correct too. Each step of the relay rewrites the list, so its length is limited.
+CREATE OR REPLACE FUNCTION streamld.capture_save_progress(p_firsts jsonb, p_snapshot pg_snapshot, p_is_unsaved boolean)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    streams_max constant int := 1000;
+    streams int;
+    remaining jsonb;
+BEGIN
+    IF p_firsts IS NOT NULL THEN
+        SELECT count(*), coalesce(jsonb_object_agg(name, serial), '{}')
+        INTO streams, remaining
+        FROM jsonb_each(p_firsts) AS f (name, first)
+        CROSS JOIN LATERAL (SELECT serial FROM streamld.capture_queue WHERE stream = name AND serial >= first::numeric ORDER BY serial LIMIT 1) AS q;
+    ELSIF p_is_unsaved THEN
+        WITH RECURSIVE first AS (
+            (SELECT stream, serial FROM streamld.capture_queue ORDER BY stream, serial LIMIT 1)
+            UNION ALL
+            SELECT q.*
+            FROM first
+            CROSS JOIN LATERAL (SELECT stream, serial FROM streamld.capture_queue WHERE stream > first.stream ORDER BY stream, serial LIMIT 1) AS q)
+        SELECT count(*), coalesce(jsonb_object_agg(stream, serial), '{}'), pg_current_snapshot()
+        INTO streams, remaining, p_snapshot
+        FROM (TABLE first LIMIT streams_max + 1) AS listed;
+    END IF;
+
+    -- No capture has an empty name, so this lock is free for the table. Rebuilding takes at most a tenth of the time.
+    IF (p_is_unsaved OR remaining <> p_firsts) IS TRUE AND streamld.capture_lock('', false) THEN
+        UPDATE streamld.capture_progress
+        SET step = step + 1, snapshot = p_snapshot, firsts = CASE WHEN streams <= streams_max THEN remaining END,
+            rebuild_at = clock_timestamp() + 9 * (clock_timestamp() - statement_timestamp()),
+            written = pg_current_xact_id(), queue = 'streamld.capture_queue'::regclass
+        WHERE ctid = (SELECT ctid FROM streamld.capture_progress ORDER BY step DESC LIMIT 1);
+    END IF;
+END
+$$;
