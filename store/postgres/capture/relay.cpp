@@ -198,6 +198,7 @@ boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) 
     if (grown_.empty() && !may_all_have_grown_) co_return;
     const auto until = clock::now() + relay_timeout;
     std::vector<query> pipeline = begin_patiently(until);
+    pipeline.back().allow_prepare();
     const std::vector<std::string> names(grown_.begin(), grown_.end());
     pipeline
         .emplace_back("SELECT streamld.capture_check_heads(nullif(ARRAY(SELECT "
@@ -219,6 +220,7 @@ boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) 
 boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string stream) {
     const auto until = clock::now() + relay_timeout;
     std::vector<query> pipeline = begin_patiently(until);
+    pipeline.back().allow_prepare();
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
     pipeline.emplace_back(capture_queries_for(generation_).publish)
         .text(stream)
