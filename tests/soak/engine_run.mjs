@@ -7,7 +7,9 @@ import { openSqlPublisher } from "../support/sql_publisher.mjs";
 import { catchUp } from "./catch_up.mjs";
 import { fork, pick, shuffled } from "./choice.mjs";
 import { Crowd } from "./crowd.mjs";
+import { measureDeletionCost, statedBytes } from "./deletion_cost.mjs";
 import { disturbances } from "./disturbances.mjs";
+import { Jobs } from "./jobs.mjs";
 import { MiB } from "./plan.mjs";
 import { Publisher, ways } from "./publisher.mjs";
 import { judgeResources, takeSample, untilDeserted } from "./resources.mjs";
@@ -39,6 +41,7 @@ export class EngineRun {
   samples = [];
   slopes = [];
   readersAtHead = 0;
+  deletionCost = null;
   #soak;
   #routines = [];
   #publishers = [];
@@ -69,6 +72,7 @@ export class EngineRun {
     });
     this.publisher = this.#addPublisher(await this.#openSql());
     this.sql = await this.#openSql();
+    this.jobs = new Jobs(this.site.steady);
     this.#soak.after(() => this.#dismiss());
     for (const ledger of this.#ledgers) await this.publisher.publish(ledger, "SQL");
     await admit(this.crowd.readers);
@@ -81,6 +85,8 @@ export class EngineRun {
     this.#repeat("samples", sample, () => plan.sampleEveryMs);
     for (const way of ways) this.#keepPublishing(way);
     this.#keepReadersMoving();
+    const advanceJobs = () => this.jobs.step();
+    this.#repeat("jobs", advanceJobs, () => plan.jobEveryMs);
     const dueMs = { next: 0, end: plan.minutes * 60_000 };
     for (let round = 0; ; round += 1) {
       for (const name of shuffled(this.random, Object.keys(disturbances))) {
@@ -95,7 +101,8 @@ export class EngineRun {
   /** The store has what was acknowledged, each reader has it too, and nothing of them stays when they leave. */
   async finish() {
     await this.#stopRoutines();
-    this.slopes = judgeResources(this.samples, { minutes: this.plan.minutes, publishedMiB: this.publishedMiB }, (kind, text) =>
+    const deletedMiB = statedBytes(this.engine, this.jobs.names) / MiB;
+    this.slopes = judgeResources(this.samples, { minutes: this.plan.minutes, publishedMiB: this.publishedMiB, deletedMiB }, (kind, text) =>
       this.#report(kind, text),
     );
     await Promise.all(this.#ledgers.map((ledger) => assertHead(this.site.steady, ledger)));
@@ -104,6 +111,8 @@ export class EngineRun {
     await this.#dismiss();
     await Promise.all(this.site.proxies.map((proxy) => proxy.stop()));
     await untilDeserted(this.site);
+    this.deletionCost = await measureDeletionCost(this.site, { permanent: this.#ledgers.map(({ name }) => name), expiring: this.jobs.names });
+    if (this.deletionCost.finding) this.#report("growth", this.deletionCost.finding);
     this.#assertSound();
   }
 
@@ -165,6 +174,7 @@ export class EngineRun {
   async #dismiss() {
     await this.#stopRoutines();
     for (const publisher of this.#publishers) publisher.hangUp();
+    this.jobs.connection.close();
     await Promise.all(this.crowd.readers.map((reader) => reader.leave()));
     for (const client of this.site.http2Clients) client.disconnect();
   }

@@ -58,6 +58,9 @@ function engineTable({ runs }) {
     row("most memory, MiB", (run) => peak(run.samples, "memory")),
     row("most HTTP/2 streams", (run) => peak(run.samples, "http2Streams")),
     row("readers at the head in the end", (run) => run.readersAtHead),
+    row("deleted streams", (run) => run.deletionCost?.streams ?? "-"),
+    row("bytes per deleted stream", (run) => run.deletionCost?.bytes ?? "-"),
+    row("limit per deleted stream", (run) => run.deletionCost?.limit ?? "-"),
   ]);
 }
 

@@ -21,6 +21,8 @@ export const longPlan = ({ minutes, seed, readers, rate }) => ({
   stayMs: 240_000,
   restMs: 15_000,
   sampleEveryMs: 5000,
+  jobEveryMs: 500,
+  jobExpiry: "5s",
 });
 
 /** No minutes: a run has at least one round, so each disturbance happens once. */
@@ -37,4 +39,6 @@ export const shortPlan = (seed) => ({
   stayMs: 5000,
   restMs: 500,
   sampleEveryMs: 1000,
+  jobEveryMs: 100,
+  jobExpiry: "1s",
 });

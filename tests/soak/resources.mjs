@@ -36,9 +36,9 @@ export async function takeSample({ steady, postgres }) {
 export const peak = (samples, figure) => samples.reduce((most, sample) => Math.max(most, sample[figure]), 0);
 
 /** Reports what grows or is too large, and returns {figure, threshold, slope} of each figure that has a slope. */
-export function judgeResources(samples, { minutes, publishedMiB }, report) {
+export function judgeResources(samples, { minutes, publishedMiB, deletedMiB }, report) {
   if (peak(samples, "wal") > walMiBMax) report("size", `the write-ahead log had ${peak(samples, "wal").toFixed(0)} MiB`);
-  const thresholds = { memory: 8, descriptors: 12, store: publishedMiB / (minutes / 60) / 10 };
+  const thresholds = { memory: 8, descriptors: 12, store: (publishedMiB / 10 + deletedMiB) / (minutes / 60) };
   return Object.entries(thresholds).map(([figure, threshold]) => {
     const points = samples.map((sample) => ({ minute: sample.minute, value: sample[figure] }));
     const slope = judgeSlope(points, minutes, threshold);

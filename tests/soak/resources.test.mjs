@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { startGateway } from "../support/gateway.mjs";
 import { generator } from "../support/random.mjs";
 import { withSse } from "../support/sse.mjs";
+import { judgeDeletionCost } from "./deletion_cost.mjs";
 import { judgeResources, untilDeserted } from "./resources.mjs";
 import { judgeSlope } from "./slope.mjs";
 
@@ -24,7 +25,7 @@ function found(figure, added, minutes = 60) {
   }));
   for (const sample of samples) sample[figure] += added(sample.minute);
   const texts = [];
-  judgeResources(samples, { minutes, publishedMiB: 2.5 * minutes }, (_, text) => texts.push(text));
+  judgeResources(samples, { minutes, publishedMiB: 2.5 * minutes, deletedMiB: 0.06 * minutes }, (_, text) => texts.push(text));
   return texts.join("\n");
 }
 
@@ -47,6 +48,13 @@ test("slope and noise are those that are worked out by hand", () => {
   const points = [1, 3, 2, 5, 4].map((value, i) => ({ minute: 15 + 3 * i, value }));
   const { level, perHour, noise, verdict } = judgeSlope(points, 30, 8);
   assert.deepEqual([level, perHour.toFixed(2), noise.toFixed(2), verdict], [3, "16.00", "20.78", "within noise"]);
+});
+
+test("the cost of a deleted stream is the sum over all tables and indexes", () => {
+  const findingFor = (space) => judgeDeletionCost("postgres", Array(1024).fill("job.123456"), space).finding;
+  const space = { table: 43 * 8192, small: 8192 };
+  assert.equal(findingFor(space), null);
+  assert.equal(findingFor({ ...space, index: 17 * 8192 }), "a deleted stream keeps 432 bytes, and the limit is 430: table 320, index 112");
 });
 
 test("a connection that stays at the end is found", async (t) => {

@@ -21,10 +21,11 @@ test("every account is right after one round of disturbances on both engines", a
   console.log(page(soak));
 
   assert.deepEqual(soak.findings.texts, []);
-  for (const { engine, readers, readersAtHead, disturbed, published, samples } of soak.runs) {
+  for (const { engine, readers, readersAtHead, disturbed, published, samples, jobs } of soak.runs) {
     assert.equal(readersAtHead, readers, engine);
     for (const [name, count] of Object.entries(disturbed)) assert.equal(count, 1, `${engine}: ${name}`);
     for (const way of [...ways, "http2"]) assert.ok(published[way] > 0, `${engine}: ${way}`);
+    assert.ok(jobs.names.length > 0, `${engine}: jobs`);
     assert.ok(peak(samples, "http2Streams") > 1, `${engine}: HTTP/2 readers`);
   }
   // Ranges read the store, so they meet the trim past readers whatever a gateway still has in memory.

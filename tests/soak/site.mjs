@@ -36,6 +36,7 @@ export async function startSite(owner, engine, plan) {
     "--heartbeat=50s",
     "--durable-streams=/ds",
     `--retention=group*?count=${eventsKept}`,
+    `--retention=job.*?expire-after=${plan.jobExpiry}`,
     "--log-level=warning",
     "--drain",
     plan.drain,
