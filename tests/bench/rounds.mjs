@@ -5,7 +5,7 @@
 export const ours = "streamld";
 export const baseline = "baseline";
 
-function spread(values) {
+export function spread(values) {
   const each = values.filter((value) => Number.isFinite(value));
   if (each.length === 0) return null;
   const sorted = [...each].sort((a, b) => a - b);
