@@ -9,6 +9,7 @@ import { call } from "../support/http.mjs";
 import { PostgresServer } from "../support/postgres.mjs";
 import { generator } from "../support/random.mjs";
 import { until } from "../support/wait.mjs";
+import { compareDeletions } from "./deletions.mjs";
 import { createHistory } from "./history.mjs";
 import { drawRead, Recording } from "./reads.mjs";
 
@@ -18,6 +19,7 @@ if (values.help || positionals.length !== 1) {
   process.exit(values.help ? 0 : 2);
 }
 
+const seed = Number(values.seed ?? 1);
 const readsPerChange = 100;
 const grants = { admin: { publish: ["*"], subscribe: ["*"], admin: true }, tenant: { subscribe: ["a.plain", "a.c*", "a.trimmed"] } };
 const expectedTexts = [
@@ -56,7 +58,9 @@ class Side {
     const open = this.recordings.filter((recording) => !recording.hasEnded);
     if (open.some(({ read }) => read.path?.includes("wait=0"))) return false;
     const { subscriptions } = (await call(this.gateway, "GET", "/subscriptions?limit=1000")).json;
-    const withEndedStream = open.filter(({ read, text }) => read.path?.includes("stream=empty") && text.includes("StreamEnded")).length;
+    const withEndedStream = open.filter(
+      (recording) => recording.read.path?.includes("stream=empty") && recording.text.includes("StreamEnded"),
+    ).length;
     return (
       subscriptions.filter(({ stream }) => stream !== "empty").length + withEndedStream === open.length && subscriptions.every(({ lag }) => lag === 0)
     );
@@ -76,7 +80,7 @@ async function assertSameBytes(ours, theirs) {
 }
 
 async function compare(t, store) {
-  const random = generator(Number(values.seed ?? 1));
+  const random = generator(seed);
   const args = [
     "--tokens",
     operatorFile(tokenLines(grants), t),
@@ -134,3 +138,11 @@ function report(t, recordings) {
 
 test("SQLite", (t) => compare(t));
 test("Postgres", async (t) => compare(t, (await PostgresServer.create(t, { fsync: false })).url()));
+
+const compareDeletionsIn = (t, stores) => compareDeletions(t, { program: positionals[0], random: generator(seed), stores });
+
+test("deletions on SQLite", (t) => compareDeletionsIn(t, [undefined, undefined]));
+test("deletions on Postgres", async (t) => {
+  const server = await PostgresServer.create(t, { fsync: false });
+  await compareDeletionsIn(t, [server.url(), (await server.freshDatabase()).url]);
+});
