@@ -46,6 +46,17 @@ LEFT JOIN (
 ) AS h ON true
 LEFT JOIN streamld.retention_rule AS r ON r.is_prefix = $3 AND r.name = $1)";
 
+// Adding the indexes blocks captured writes, so a gateway leaves large tables to the command, and
+// does not queue behind a dump. Another role's xact_start is not visible.
+constexpr const char* can_index_quickly = R"(
+SELECT pg_relation_size('streamld.capture_queue') <= 128 << 20 AND pg_relation_size('streamld.capture_head') <= 8 << 20
+    AND NOT EXISTS (
+        SELECT
+        FROM pg_locks
+        JOIN pg_stat_activity USING (pid)
+        WHERE relation = 'streamld.capture_queue'::regclass AND datname = current_database()
+            AND coalesce(xact_start < now() - interval '1 second', mode = 'AccessShareLock')))";
+
 constexpr const char* list_trigger_functions = R"(
 SELECT prosrc
 FROM pg_proc
@@ -248,13 +259,15 @@ public:
     void prepare() override {
         session_.prepare_store();
         session_.change_schema([&] { db_.run_script(shared_capture_sql()); });
-        if (!session_.options().is_gateway) try_run(add_capture_indexes_sql());
+        if (!session_.options().is_gateway && db_.ask(find_capture_updates).boolean(0, 1))
+            try_run(add_capture_indexes_sql());
     }
 
     void update_shared_objects() override {
         const result updates = db_.ask(find_capture_updates);
         if (updates.boolean(0, 0) && !try_run(shared_capture_sql())) return;
-        if (updates.boolean(0, 1)) try_run(add_capture_indexes_sql());
+        if (updates.boolean(0, 1) && db_.ask(can_index_quickly).boolean(0, 0))
+            try_run(add_capture_indexes_sql());
     }
 
     void record_problem(const capture_status& capture, const std::string& code) override {

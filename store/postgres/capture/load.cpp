@@ -1,6 +1,7 @@
 #include "store/postgres/capture/load.hpp"
 
 #include "store/postgres/capture/script.hpp"
+#include "store/postgres/index_plans.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -141,9 +142,15 @@ void drain_capture(capture_session& session, const std::string& stream) {
     const std::string queued = std::string(" FROM streamld.") +
                                (is_earlier ? "capture_queue" : "capture_entries($1, $2)") +
                                R"( WHERE stream COLLATE "C" >= $1 AND stream COLLATE "C" < $2)";
-    bounds.push_back(db.ask("SELECT coalesce(max(serial), 0)::text" + queued, bounds).text(0, 0));
-    const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
-    for (std::string first, after; !(first = db.ask(find_first, bounds).first_text()).empty();) {
+    const auto first_value = [&](const std::string& sql) {
+        query select(sql);
+        for (const std::string& bound : bounds)
+            select.text(bound);
+        return db.ask({index_plans_query(), std::move(select)}).back().first_text();
+    };
+    bounds.push_back(first_value("SELECT coalesce(max(serial), 0)::text" + queued));
+    const std::string find_first = "SELECT stream" + queued + " AND serial <= $3::numeric LIMIT 1";
+    for (std::string first, after; !(first = first_value(find_first)).empty();) {
         if (session.options().is_gateway || !publish_queued_batch(session, stream, first, after))
             std::this_thread::sleep_for(drain_poll_interval);
     }

@@ -5,18 +5,24 @@
 -- triggers and relays of earlier scripts need not know the table. Without a usable list, readers scan the primary key.
 
 IF to_regclass('streamld.capture_progress') IS NULL THEN
-    CREATE TABLE streamld.capture_progress (
-        step bigint PRIMARY KEY, -- The table has one row, whose newest version has the highest step.
+    -- Logical replication ignores an unlogged table, so replicas do not need it. A crash empties it, which is harmless.
+    CREATE UNLOGGED TABLE streamld.capture_progress (
+        step bigint NOT NULL,    -- Only the row version with the highest step counts.
         snapshot pg_snapshot,
         firsts jsonb,            -- {stream: serial}, or NULL if too many streams had entries.
         rebuild_at timestamptz,  -- When to try again in that case.
-        -- A restored dump has foreign transaction IDs. These columns then differ from xmin and from the queue's OID.
+        -- A restored dump has foreign transaction IDs. These columns then differ from xmin and from the queue's file.
         written xid8,
         queue oid
     )
     WITH (autovacuum_vacuum_threshold = 500, autovacuum_vacuum_cost_delay = 0, vacuum_truncate = false);
+    CREATE INDEX capture_progress_newest ON streamld.capture_progress (step);
+    -- A role that could dump the schema still can.
+    EXECUTE coalesce((
+        SELECT 'GRANT SELECT ON streamld.capture_progress TO ' || string_agg(coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), ', ')
+        FROM pg_class, aclexplode(relacl)
+        WHERE oid = 'streamld.capture_queue'::regclass AND privilege_type = 'SELECT'), '');
 END IF;
-INSERT INTO streamld.capture_progress (step) SELECT 0 WHERE NOT EXISTS (TABLE streamld.capture_progress);
 
 -- Returns a lower bound of the serials of each stream that may have entries in the caller's snapshot, or NULL if the
 -- streams are unknown. `is_unsaved` says that the relay should save the result, or rebuild the list if it is NULL.
@@ -33,8 +39,11 @@ DECLARE
     lows xid8[];
     highs xid8[];
 BEGIN
+    IF pg_is_in_recovery() THEN
+        RETURN; -- A standby cannot read an unlogged table.
+    END IF;
     snapshot := pg_current_snapshot();
-    SELECT p.*, p.xmin = p.written::xid AND p.queue = 'streamld.capture_queue'::regclass AS is_local,
+    SELECT p.*, p.xmin = p.written::xid AND p.queue = pg_relation_filenode('streamld.capture_queue') AS is_local,
         ARRAY(SELECT id FROM pg_snapshot_xip(p.snapshot) AS id WHERE pg_visible_in_snapshot(id, capture_queued.snapshot)) AS ended,
         ARRAY(SELECT pg_snapshot_xip(capture_queued.snapshot)) AS running
     INTO saved
@@ -42,7 +51,7 @@ BEGIN
     ORDER BY step DESC
     LIMIT 1;
     IF saved.is_local IS NOT TRUE OR saved.firsts IS NULL THEN
-        is_unsaved := FOUND AND to_regclass('streamld.capture_queue_written') IS NOT NULL
+        is_unsaved := to_regclass('streamld.capture_queue_written') IS NOT NULL
             AND (saved.is_local IS NOT TRUE OR saved.rebuild_at <= clock_timestamp());
         RETURN;
     END IF;
@@ -131,10 +140,13 @@ BEGIN
 
     -- No capture has an empty name, so this lock is free for the table. Rebuilding takes at most a tenth of the time.
     IF (p_is_unsaved OR remaining <> p_firsts) IS TRUE AND streamld.capture_lock('', false) THEN
+        IF p_firsts IS NULL THEN
+            INSERT INTO streamld.capture_progress (step) SELECT 0 WHERE (SELECT max(step) FROM streamld.capture_progress) IS NULL;
+        END IF;
         UPDATE streamld.capture_progress
         SET step = step + 1, snapshot = p_snapshot, firsts = CASE WHEN streams <= streams_max THEN remaining END,
             rebuild_at = clock_timestamp() + 9 * (clock_timestamp() - statement_timestamp()),
-            written = pg_current_xact_id(), queue = 'streamld.capture_queue'::regclass
+            written = pg_current_xact_id(), queue = pg_relation_filenode('streamld.capture_queue')
         WHERE ctid = (SELECT ctid FROM streamld.capture_progress ORDER BY step DESC LIMIT 1);
     END IF;
 END

@@ -14,9 +14,9 @@ const char* const find_capture_generation = R"(
 
 const char* const find_capture_updates = R"(
     SELECT is_owner AND strpos(prosrc, 'capture_queued') = 0,
-        is_owner AND CASE WHEN to_regclass('streamld.capture_queue_written') IS NULL THEN
-            pg_relation_size('streamld.capture_queue') <= 128 << 20 AND pg_relation_size('streamld.capture_head') <= 8 << 20
-        END IS TRUE
+        is_owner AND to_regclass('streamld.capture_queue_written') IS NULL AND (
+            EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'streamld.capture_queue'::regclass AND attname = 'written')
+            OR NOT EXISTS (SELECT FROM pg_publication_tables WHERE schemaname = 'streamld' AND tablename = 'capture_queue'))
     FROM pg_proc, pg_has_role(proowner, 'USAGE') AS is_owner
     WHERE oid = 'streamld.capture_backlog'::regproc)";
 

@@ -10,8 +10,8 @@ namespace streamld::store::postgres {
 /// Returns the capture_generation as an integer, and whether the server accepts writes.
 extern const char* const find_capture_generation;
 
-/// For the current generation: returns whether a gateway should replace the functions of an earlier
-/// script, and whether it should add the indexes. It leaves large tables to the command.
+/// For the current generation: returns whether to replace the functions of an earlier script, and
+/// whether to add the indexes. Those need a column that would stop a logical replica without it.
 extern const char* const find_capture_updates;
 
 [[nodiscard]] capture_generation capture_generation_of(const result& row);

@@ -166,6 +166,23 @@ test("a gateway updates the queue of an earlier script, whose trigger then loses
   assert.equal(await history(), "2=new 1=new 4=new 3=new 6=new 5=new");
 });
 
+test("an update adds nothing that a logical replica lacks, and keeps the schema readable for dumps", async (t) => {
+  const gateway = await startGateway(t);
+  await gateway.stop();
+  const { db, sql, capture } = await connect(t, gateway.store);
+  await sql(`${createTables}; ${earlierScript}; CREATE PUBLICATION replica FOR ALL TABLES; GRANT SELECT ON streamld.capture_queue TO pg_monitor`);
+  const published = `SELECT count(*) FROM pg_publication_tables JOIN information_schema.columns ON (table_schema, table_name) = (schemaname, tablename)`;
+  const before = await db.value(published);
+
+  await capture("offer");
+  assert.equal(await db.value(published), before);
+  assert.equal(await db.value("SELECT has_table_privilege('pg_monitor', 'streamld.capture_progress', 'SELECT')"), true);
+
+  await db.run("ALTER TABLE streamld.capture_queue ADD written xid8");
+  await capture("offer");
+  assert.equal(await db.value(hasIndex), true);
+});
+
 test("the command adds the index to an earlier queue with entries, but a printed script does not", async (t) => {
   const gateway = await startGateway(t);
   await gateway.stop();
