@@ -49,10 +49,6 @@ journal_entry entry_of_row(const statement& row) {
     return entry;
 }
 
-std::int64_t journal_head(connection& db) {
-    return db.integer("SELECT max(position) FROM streamld_journal").value_or(0);
-}
-
 /// Divides the next `rows` rows of the journal into ranges, with or without the runs of deletions.
 struct range_cursor {
     connection& db;
@@ -218,6 +214,10 @@ std::int64_t sweep_range(connection& db, position_range range) {
 }
 
 } // namespace
+
+std::int64_t journal_head(connection& db) {
+    return db.integer("SELECT max(position) FROM streamld_journal").value_or(0);
+}
 
 journal_page read_journal(connection& db, const journal_request& request, bool with_deletions) {
     journal_page page;

@@ -8,6 +8,8 @@
 
 namespace streamld::store::sqlite {
 
+[[nodiscard]] std::int64_t journal_head(connection& db);
+
 [[nodiscard]] journal_page
 read_journal(connection& db, const journal_request& request, bool with_deletions);
 

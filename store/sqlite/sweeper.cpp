@@ -2,6 +2,7 @@
 
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/journal_table.hpp"
+#include "store/sqlite/staging.hpp"
 
 #include <algorithm>
 #include <array>
@@ -114,7 +115,10 @@ void sweeper::sweep(sweep_piece piece, std::int64_t now) {
         finished_.push_back(last_id_);
         db_.run("DELETE FROM streamld_meta WHERE key = 'sweep.' || ?1", last_id_);
     }
-    if (deletions_ > 0) sweep_runs(std::exchange(deletions_, 0) * journal_rows_per_event);
+    if (const auto deletions = std::exchange(deletions_, 0); deletions > 0) {
+        sweep_runs(deletions * journal_rows_per_event);
+        left_.rows -= dropped_staged_events(deletions);
+    }
     if (const auto rows = (piece.rows - left_.rows) * journal_rows_per_event; rows > 0) {
         if (!journal_position_) journal_position_ = saved_position(db_, "journal_sweep");
         journal_position_ = sweep_journal(db_, *journal_position_, rows, false);
@@ -130,6 +134,16 @@ void sweeper::committed() noexcept {
     for (const std::int64_t id : finished_)
         streams_.erase(id);
     finished_.clear();
+}
+
+// The sweeper never sees the events that were staged when their stream was deleted, but their rows
+// in the journal are dead too. Those rows are recent, and the estimate counts each position once.
+std::int64_t sweeper::dropped_staged_events(std::int64_t deletions) {
+    const std::int64_t head = journal_head(db_);
+    counted_through_ = std::clamp(counted_through_, head - staged_rows_target, head);
+    const auto events = std::min(deletions * staged_stream_events_max, head - counted_through_);
+    counted_through_ += events;
+    return events;
 }
 
 // A row in a run dies only if its name is deleted again, so the runs have a slower cycle.

@@ -36,6 +36,9 @@ private:
     /// Sweeps the journal including its runs of deletions.
     void sweep_runs(std::int64_t rows);
 
+    /// Returns an upper estimate for this number of newly deleted streams.
+    std::int64_t dropped_staged_events(std::int64_t deletions);
+
     /// Returns the end of the longest part of this range that fits the budget, and deducts that
     /// part.
     offset_t take_events(std::int64_t id, offset_t after, offset_t through);
@@ -48,6 +51,7 @@ private:
     sweep_piece left_;
     std::int64_t keys_left_ = 0; // Separate, since every event can have an idempotency key.
     std::int64_t deletions_ = 0; // The deleted streams that this call of sweep() has finished.
+    std::int64_t counted_through_ = 0; // See dropped_staged_events().
     std::optional<std::int64_t> journal_position_;
     std::int64_t unsaved_journal_rows_ = 0;
 };

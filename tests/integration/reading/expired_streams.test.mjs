@@ -5,11 +5,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { untilSkippable } from "../../support/deletions.mjs";
 import { startGateway } from "../../support/gateway.mjs";
-import { at, call, publish, streamInfo } from "../../support/http.mjs";
+import { call, publish, streamInfo } from "../../support/http.mjs";
 import { brief, patternReaders } from "../../support/pattern_readers.mjs";
 import { psqlOk } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
+import { eventsFor, publishMany } from "../../support/publish_many.mjs";
+import { bySql, deleteStream } from "../../support/retention.mjs";
 import { move } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -26,14 +29,6 @@ function expireJobs({ engine, store, path }) {
   );
 }
 
-function untilSkippable({ engine, store, path }) {
-  const count = () =>
-    engine === "postgres"
-      ? psqlOk(store, "SELECT count(*) FROM streamld.journal WHERE position < 0")
-      : sqliteOk(path, "SELECT sum(substr(key, -19) - value) FROM streamld_meta WHERE key GLOB 'deletion_run.*'");
-  return until(async () => Number(await count()) > 900, "the sweeper has handled the deletions");
-}
-
 async function assertStory(gateway, after, expected) {
   for (const [name, read] of Object.entries(patternReaders)) {
     const { items } = await read(gateway, "job.*", after);
@@ -47,7 +42,7 @@ test("after 1,500 streams have been deleted", async (t) => {
   const { next: before } = await page(gateway, "after=0");
   await expireJobs(gateway);
   await publish(gateway, "job.last", 1);
-  await untilSkippable(gateway);
+  await untilSkippable(gateway, 1601);
   const missed = [...jobs.map((job) => `${job}:deleted`), "job.last:1"];
 
   await t.test("a reader from before is told of each one", () => assertStory(gateway, before, missed));
@@ -65,13 +60,13 @@ test("after 1,500 streams have been deleted", async (t) => {
     await move(gateway, copy);
     await publish(copy, "other", 1);
 
-    await untilSkippable(copy);
+    await untilSkippable(copy, 1601);
     await assertStory(copy, before, missed);
   });
 
   await t.test("a reader that is skipping them is told of a later deletion", async () => {
     const { next: position } = await page(gateway, "after=0", 1);
-    await call(gateway, "DELETE", at("job.first"));
+    await deleteStream(gateway, "job.first");
     await publish(gateway, "job.last", 2);
 
     await assertStory(gateway, position, ["job.last:1", "job.first:deleted", "job.last:2"]);
@@ -82,4 +77,21 @@ test("after 1,500 streams have been deleted", async (t) => {
 
     assert.equal((await streamInfo(gateway, "job.7")).head, 2);
   });
+});
+
+test("streams that are deleted right after their events do not fill the journal", async (t) => {
+  const gateway = await startGateway(t);
+  const isSwept = {
+    sqlite: "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM streamld_spare_id WHERE NOT is_swept);",
+    postgres: "SELECT 1;",
+  };
+  for (let first = 0; first < 48; first += 8) {
+    const streams = jobs.slice(first, first + 8);
+    for (let commit = 0; commit < 20; commit += 1) await publishMany(gateway, eventsFor(streams));
+    for (const stream of streams) await deleteStream(gateway, stream);
+    await until(() => bySql(gateway, isSwept), "the sweep");
+  }
+
+  const count = { sqlite: "SELECT count(*) FROM streamld_journal;", postgres: "SELECT count(*) FROM streamld.journal;" };
+  await until(async () => Number(await bySql(gateway, count)) < 300, "most of the 960 entries are swept");
 });

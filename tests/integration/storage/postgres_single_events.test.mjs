@@ -42,7 +42,7 @@ test("follow_journal() returns the entries of read_journal() with the events of 
 
   async function assertAgrees(position) {
     const rows = await arrays(db, `SELECT * FROM streamld.follow_journal(${position}, 100, 1000000)`);
-    const entries = await arrays(db, `EXECUTE read_journal(${position}, '', 100, NULL, NULL)`);
+    const entries = await arrays(db, `EXECUTE read_journal(${position}, '', 100, NULL, NULL, true)`);
     const state = entries.pop().slice(-3);
     const expected = [];
     for (const [place, kind, stream, epoch, after, through, reason] of entries) {
