@@ -123,15 +123,19 @@ boost::asio::awaitable<located_start> locate_last(
     wanted.through = std::min(wanted.from.place.entry, search.through);
     located_start start{{wanted.through}};
     std::size_t searched_items = 0;
+    // Trimmed and deleted streams leave long empty ranges, which the search crosses in few steps.
+    std::int64_t growth_if_empty = 64;
     for (std::int64_t width = 1;
          count > 0 && wanted.through > 0 && searched_items < scanned_events_max;) {
-        wanted.from.place.entry = std::max<std::int64_t>(wanted.through - width, 0);
+        width = std::min(width, wanted.through);
+        wanted.from.place.entry = wanted.through - width;
         timer.check();
         journal_slice probe;
         const auto entries = co_await read_entries(log, limits, wanted, probe);
         if (probe.verdict != store::verdict::resolvable) break;
         if (probe.scanned.entry < wanted.through && width > 1) {
             width /= 2;
+            growth_if_empty = 2;
             continue;
         }
         last_events found;
@@ -141,7 +145,8 @@ boost::asio::awaitable<located_start> locate_last(
         count -= found.places.size();
         searched_items += std::max(found.searched_items, entries.size());
         wanted.through = wanted.from.place.entry;
-        if (entries.size() <= limits.page_events_max / 2) width *= 2;
+        if (entries.size() <= limits.page_events_max / 2)
+            width *= entries.empty() ? growth_if_empty : 2;
     }
     if (count > 0 && wanted.through > 0)
         start.notice.stop_search({static_cast<store::offset_t>(count), wanted.through});
