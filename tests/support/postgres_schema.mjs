@@ -16,11 +16,11 @@ export async function openStore(t) {
   return { db, url };
 }
 
-/** Returns how many rows and index entries of the matching relations `work` reads. */
-export async function rowsRead(db, pattern, work) {
+/** Returns how many rows and index entries of the matching relations `work` reads. The counter "fetched" omits dead ones. */
+export async function rowsRead(db, pattern, work, counter = "returned") {
   const count = () =>
     db.value(
-      "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE $1",
+      `SELECT sum(pg_stat_get_xact_tuples_${counter}(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE $1`,
       [pattern],
     );
   await db.run("BEGIN");

@@ -31,16 +31,6 @@ async function entries(db, { after = 0, prefix = "", streams = [], prefixes = []
   return found;
 }
 
-async function liveRowsRead(db, work) {
-  const count = () => db.value("SELECT (seq_tup_read + idx_tup_fetch)::int FROM pg_stat_xact_user_tables WHERE relname = 'journal'");
-  await db.run("BEGIN");
-  const before = await count();
-  await work();
-  const after = await count();
-  await db.run("COMMIT");
-  return after - before;
-}
-
 test("a key checkpoint that exceeds the sweeper's budget does not stop the archive", async (t) => {
   const { db } = await openStore(t);
   await db.run(`${expireJobs(1)}; SELECT streamld.publish('table', '1', 'key' || n) FROM generate_series(1, 4200) AS n; ${place}`);
@@ -92,7 +82,7 @@ test("archived deletions", async (t) => {
           all.filter((entry) => entry.kind === 0),
         );
       assert.equal(await rowsRead(db, "deleted%", read), 0);
-      assert.ok((await liveRowsRead(db, read)) < 1100);
+      assert.ok((await rowsRead(db, "journal%", read, "fetched")) < 1100);
     }
   });
 
