@@ -16,8 +16,9 @@ describe("buckets", () => {
     for (const [loss, path] of Object.entries({ trim: "/events?through=199", deletion: "" })) {
       test(`a ${loss} during the read of a ${kind} is reported`, async (t) => {
         const name = `${loss}-${kind}`;
-        // The events fill several pages, and the read is held at the first.
-        await publishBatch(writer, name, Array(200).fill({ marker: "x".repeat(40_000) }));
+        // The events fill several pages. The marker is in the middle, so that the read is held only after it has opened the stream.
+        const events = Array.from({ length: 200 }, (_, n) => ({ [n === 100 ? "marker" : "text"]: "x".repeat(40_000) }));
+        await publishBatch(writer, name, events);
         const { gateway, untilHeld, release } = await startHoldingGateway(t, writer.store, '"marker"');
         const reading = call(gateway, "GET", kind === "stream" ? at(name, "/buckets") : `/events/buckets?match=${name}*`);
         await untilHeld();
