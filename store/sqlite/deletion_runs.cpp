@@ -47,8 +47,8 @@ std::optional<position_range> next_deletion_run(connection& db, std::int64_t aft
 
 // The scan includes run_rows_min more rows on each side, because the range can be very short.
 void record_deletion_runs(connection& db, position_range range) {
-    constexpr const char* earlier_row = "SELECT position FROM streamld_journal WHERE position <= "
-                                        "?1 ORDER BY position DESC LIMIT 1 OFFSET ?2";
+    constexpr const char* earlier_row = R"(
+        SELECT position FROM streamld_journal WHERE position <= ?1 ORDER BY position DESC LIMIT 1 OFFSET ?2)";
     constexpr const char* later_rows =
         "SELECT position, kind = 2 FROM streamld_journal WHERE position > ?1 ORDER BY position";
     position_range scanned{db.integer(earlier_row, range.after, run_rows_min).value_or(0)};

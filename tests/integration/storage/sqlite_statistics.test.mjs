@@ -114,6 +114,7 @@ describe("query plans", { concurrency: true }, () => {
       "rule_tables.cpp: SCAN streamld_schema_rule",
       "staging.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.
       "sweeper.cpp: SCAN s", // The code appends an indexed condition.
+      "sweeper.cpp: SCAN streamld_deleted USING COVERING INDEX streamld_deleted_changed", // Only 1,001 rows.
       "write_transaction.cpp: SCAN sqlite_schema", // The search for users' triggers.
       "write_transaction.cpp: SCAN sqlite_schema",
       "write_transaction.cpp: SCAN streamld_staged_event", // Only the first row.
