@@ -6,7 +6,7 @@ import { runToEnd } from "./gateway.mjs";
 import { readAll, streamInfo } from "./http.mjs";
 import { binaries, psqlOk, withSql } from "./postgres.mjs";
 import { run, sqliteOk } from "./process.mjs";
-import { until } from "./wait.mjs";
+import { until, workloadSeconds } from "./wait.mjs";
 
 /** The table that a subscriber builds from these events, as an object by key. */
 export function tableFrom(events) {
@@ -64,14 +64,15 @@ export function captureTools(gateway) {
 
   const liveTable = async (stream) => tableFrom(await events(stream));
   const assertEqualTables = async (table, message) => assert.deepEqual(await liveTable(table), await sqlTable(table), message);
-  const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`);
+  // A gateway repairs one capture at a time, so a test can wait for the repairs of all concurrent tests.
+  const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`, workloadSeconds);
   const problems = (stream) => sql(`SELECT problem FROM streamld${isPostgres ? "." : "_"}capture_problems WHERE stream = '${stream}' ORDER BY 1`);
 
   /** Waits until a gateway has repaired the capture, and no longer reports `stream` as stale. A template needs both names. */
   async function repaired(name, stream = name) {
     await logged(new RegExp(`repaired a capture stream="?${name}["\\s]`));
     // The message can be an earlier one, because a gateway also logs it after it has completed a slow first load.
-    await until(async () => !repairable.test(await problems(name)), `the repair of ${name}`);
+    await until(async () => !repairable.test(await problems(name)), `the repair of ${name}`, workloadSeconds);
     await until(async () => !(await streamInfo(gateway, stream)).stale, `the end of the stale state of ${stream}`);
   }
 

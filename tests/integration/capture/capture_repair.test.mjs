@@ -14,7 +14,7 @@ import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { generator, seed } from "../../support/random.mjs";
 import { deleteStream, setRule } from "../../support/retention.mjs";
-import { until } from "../../support/wait.mjs";
+import { until, workloadSeconds } from "../../support/wait.mjs";
 
 const columns = "id integer PRIMARY KEY, n integer, hidden text";
 const create = (table) => `CREATE TABLE ${table} (${columns}); INSERT INTO ${table} VALUES (1, 1, 'secret'), (2, 2, 'secret'), (3, 3, 'secret')`;
@@ -180,11 +180,15 @@ describe("a gateway", { concurrency: true }, () => {
     await until(async () => (await streamInfo(idle, "large")).head > 3, "the start of the repair");
     await victim.kill9();
     const random = generator();
-    await until(async () => {
-      const id = random.between(1, 4000);
-      await tools.sql(`UPDATE large SET n = n + 1 WHERE id % 200 = ${id % 200}; DELETE FROM large WHERE id = ${id}`);
-      return (await tools.problems("large")) === "";
-    }, "the end of the repair");
+    await until(
+      async () => {
+        const id = random.between(1, 4000);
+        await tools.sql(`UPDATE large SET n = n + 1 WHERE id % 200 = ${id % 200}; DELETE FROM large WHERE id = ${id}`);
+        return (await tools.problems("large")) === "";
+      },
+      "the end of the repair",
+      workloadSeconds,
+    );
 
     await tools.assertEqualTables("large");
     const versions = new Map();
