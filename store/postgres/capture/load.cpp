@@ -16,6 +16,8 @@ constexpr std::int64_t removed_keys_max = 500'000; // Limits the memory of one s
 // Rows can have any size, so the size of a batch follows the time that the previous one took.
 constexpr std::chrono::milliseconds batch_time_target{100};
 constexpr std::int64_t batch_rows_first = 100;
+// On a busy server, even an empty batch exceeds the target.
+constexpr std::int64_t batch_rows_min = 50;
 constexpr std::int64_t batch_rows_max = 3200; // A change can wait until a whole batch is published.
 
 class capture_loader {
@@ -66,7 +68,7 @@ public:
             after = batch.text(0, 0);
             progress.done += static_cast<std::uint64_t>(limit);
             report(session_.options().watch, progress);
-            limit = std::clamp<std::int64_t>(was_quick ? 2 * limit : limit / 2, 1, batch_rows_max);
+            limit = std::clamp(was_quick ? 2 * limit : limit / 2, batch_rows_min, batch_rows_max);
         }
     }
 
