@@ -1,7 +1,7 @@
 #pragma once
-// A run is a range of the journal in which all rows are deletions. The rows stay for good, so reads
-// and sweeps that do not need them jump over the runs. No row is ever inserted below the journal's
-// head, so a run stays valid whoever writes to the store. Runs are only hints, in streamld_meta.
+// A run is a range of the journal in which all rows are deletions. Such rows accumulate, so reads
+// and sweeps that do not need them skip the runs. No program inserts a row below the journal's
+// head, so a run stays valid. The runs are stored in streamld_meta, and can be deleted safely.
 
 #include "store/sqlite/file/connection.hpp"
 
