@@ -12,6 +12,7 @@
 //
 // In expected output, `...` matches any text, and JSON may be formatted for reading. Timestamps, epochs and retry
 // intervals match any value of their kind. The ports in `documentedPorts` are replaced by free ones everywhere.
+// If a page links to docs/examples.md#start-a-new-gateway, the blocks of that page run first.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -157,11 +158,14 @@ class ManualPage {
   }
 }
 
+const readPage = (path) => readFile(new URL(`../../${path}`, import.meta.url), "utf8");
+
 /** Prepares the page at `path`, relative to the repository. `replace` maps texts of the page to those of this run. */
 export async function openManualPage(t, path, { replace = {} } = {}) {
   const ports = new Map();
   for (const port of documentedPorts) ports.set(port, await freePort());
-  let markdown = await readFile(new URL(`../../${path}`, import.meta.url), "utf8");
+  let markdown = await readPage(path);
+  if (markdown.includes("examples.md#start-a-new-gateway")) markdown = (await readPage("docs/examples.md")) + markdown;
   markdown = markdown.replace(new RegExp(`\\b(${documentedPorts.join("|")})\\b`, "g"), (port) => ports.get(Number(port)));
   for (const [text, replacement] of Object.entries(replace)) markdown = markdown.replaceAll(text, () => replacement);
   const blocks = parseBlocks(markdown);
