@@ -49,7 +49,10 @@ translation translate(store::errc code) noexcept {
             kind::consumers_behind,
             "a consumer has not processed these events; wait for it, or delete the consumer"};
     case errc::busy:
-        return {kind::store_unavailable, "the gateway is busy and nothing was stored; retry later"};
+        return {
+            kind::store_unavailable,
+            "the gateway is busy or another transaction holds a lock, and nothing was stored; "
+            "retry later"};
     case errc::unavailable:
         return {
             kind::store_unavailable,
