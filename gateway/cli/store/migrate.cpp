@@ -20,7 +20,7 @@ constexpr std::string_view migrate_help =
     "format. On Postgres, connect as the owner of the streamld schema.\n"
     "\n"
     "`streamld serve` also migrates a store, but only if no other gateway can be using it.\n"
-    "See docs/operations/migrate-format-1.md.\n"
+    "See docs/operations/upgrade.md.\n"
     "\n"
     "arguments:\n"
     "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
