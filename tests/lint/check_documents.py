@@ -15,9 +15,12 @@ from sources import ROOT, finish, source_files
 
 COLUMNS = 120
 INDEX = "docs/README.md"
+INSTALLED = "usr/share/doc/streamld/"
 # The target of an inline link or image, of an HTML element, or of a link definition.
 LINK = re.compile(r"""(?:\]\(|\b(?:src|href)="|^\[[^\]^]+\]: +)(?![a-z]+:)([^)#\s"]*)(?:#([^)\s"]*))?""")
-MENTIONED_PAGE = re.compile(r"(?:(?<![\w/.-])|(?<=/doc/streamld/))(docs/[\w/-]+\.md)(?:#([\w-]+))?")
+# A page's name, optionally with an anchor or in the form `"Heading" in PAGE`.
+MENTIONED_PAGE = re.compile(r'(?:"([\w -]+)\\?" in )?(?<![\w-])((?:[\w-]+/)*[\w-]+\.md)\b(?:#([\w-]+))?')
+STRING_CONTINUATION = re.compile(r'"(?: \+)?\n *(?:\+ )?"')
 
 
 def target_error(target: Path, name: str, anchor: str) -> str | None:
@@ -40,20 +43,30 @@ def document_errors(root: Path, name: str) -> Iterator[str]:
                 yield f"{name}:{number}: {error}"
 
 
-def mention_errors(root: Path, name: str) -> Iterator[str]:
-    """Help texts, comments and config files refer to pages by their path from the repository root."""
-    for number, line in enumerate((root / name).read_text(errors="replace").split("\n"), start=1):
-        for page, anchor in MENTIONED_PAGE.findall(line):
-            if error := target_error(root / page, page, anchor):
-                yield f"{name}:{number}: {error}"
+def mention_errors(root: Path, name: str, files: list[str]) -> Iterator[str]:
+    """Checks the pages that messages, comments, config files and code in documents name."""
+    text = STRING_CONTINUATION.sub("", (root / name).read_text(errors="replace")).replace("\\n", " ")
+    text = "\n".join(line for line in text.split("\n") if ".md" in line)
+    if name.endswith(".md"):
+        text = LINK.sub("", text)  # document_errors() checks the links.
+    for heading, page, anchor in MENTIONED_PAGE.findall(text):
+        if "docs/" in page:
+            paths = [page[page.index("docs/"):]]
+        elif name.endswith(".md") or name.startswith("tests/"):
+            continue  # These files also use invented names.
+        else:
+            paths = [path for path in files if f"/{path}".endswith("/" + page.removeprefix(INSTALLED))] or [page]
+        errors = [target_error(root / path, page, anchor or heading.lower().replace(" ", "-")) for path in paths]
+        if all(errors):
+            yield f"{name}: {errors[0]}"
 
 
 def errors_in(root: Path, files: list[str]) -> Iterator[str]:
     indexed = {f"docs/{link}" for line in without_code((root / INDEX).read_text()).split("\n")
                for link, _ in LINK.findall(line)}
     for name in files:
+        yield from mention_errors(root, name, files)
         if not name.endswith(".md"):
-            yield from mention_errors(root, name)
             continue
         yield from document_errors(root, name)
         if name.startswith("docs/") and name not in indexed | {INDEX}:
@@ -69,13 +82,19 @@ def self_check() -> None:
         INDEX: "[a](page.md)\n",
         unlisted: "",
         "help.cpp": f"// See {page}#twice.\n// See {page.replace('page', 'missing')}.\n",
+        "valid.cpp": f'"Twice" in {page}, page.md#twice, "docs/pa"\n"ge.md#tw"\n"ice"',
+        "split.cpp": f'"{page}#twice"\n    "-2"',
+        "heading.cpp": f'"see \\"Thrice\\" in {page}"',
+        "bare.ts": "missing.md",
+        "package.md": f"`{page}#thrice`",
     }
     with tempfile.TemporaryDirectory() as directory:
         (Path(directory) / "docs").mkdir()
         for name, text in files.items():
             (Path(directory) / name).write_text(text)
         found = [error.split(": ")[0] for error in errors_in(Path(directory), list(files))]
-    expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), INDEX, "help.cpp:2"]
+    expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), INDEX,
+                "help.cpp", "split.cpp", "heading.cpp", "bare.ts", "package.md"]
     assert found == expected, f"the planted errors were not found: {found}"
 
 
