@@ -15,17 +15,14 @@ const path = "docs/reference/errors.md";
 const read = (file) => readFile(new URL(`../../${file}`, import.meta.url), "utf8");
 const markdown = await read(path);
 
-test("the summary and the sections cover exactly the gateway's errors", async () => {
+test("the sections cover exactly the gateway's errors, with their statuses", async () => {
   const source = await read("gateway/api/http/problem_kinds.cpp");
   const kinds = [...source.matchAll(/\{kind::\w+,\s+"([a-z-]+)",\s+(\d+),/g)];
-  const rows = [...markdown.matchAll(/^\| \[`([a-z-]+)`\]\(#\1\) \| (\d+)/gm)];
-  const sections = [...markdown.matchAll(/^### ([a-z-]+)$/gm)];
+  const sections = [...markdown.matchAll(/^### ([a-z-]+)\n\n(?:Status (\d+))?/gm)];
   const withStatus = (matches) => matches.map(([, slug, status]) => `${slug} ${status}`).sort();
-  const slugs = (matches) => matches.map(([, slug]) => slug);
 
   assert.ok(kinds.length > 20, "the kinds were found");
-  assert.deepEqual(withStatus(rows), withStatus(kinds));
-  assert.deepEqual(slugs(sections), slugs(rows), "each error has a section");
+  assert.deepEqual(withStatus(sections), withStatus(kinds));
 });
 
 test("the examples print the documented errors", async (t) => {
