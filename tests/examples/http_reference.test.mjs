@@ -30,6 +30,10 @@ test("http-publish.md and http.md", async (t) => {
     await publishIf({ "If-None-Match": "*" }, "drafts", 201);
   });
 
+  await t.test("an array is a batch", async () => {
+    await check("POST /streams/load/events?each=element", 201, { json: [0.4, 0.7], fields: { first: 1, last: 2 } });
+  });
+
   await t.test("unknown and contradictory parameters", async () => {
     await check("GET /streams/orders/events?limt=1", 400);
     await check("GET /streams/orders/events?_=1&utm_source=x", 200);

@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 async function runPage(t, name) {
   const page = await openManualPage(t, `docs/reference/${name}`);
@@ -19,12 +20,14 @@ async function statusOf(page, options, path) {
   return Number(await page.shell(`curl -o /dev/null -w '%{http_code}' ${options} "${page.url()}${path}"`));
 }
 
-test("events.md: the examples, the diagram of compaction, and a page reports a gap only with `wait`", async (t) => {
+test("events.md: the examples, the diagram of compaction, and when a page reports a gap", async (t) => {
   const page = await runPage(t, "events.md");
 
   assert.equal(await statusOf(page, "", "/streams/stock/events?after=1"), 200);
   assert.equal(await statusOf(page, "", "/streams/stock/events?after=1&wait=0"), 409);
   assert.equal(await statusOf(page, "", "/streams/stock/events?after=2&wait=0"), 200);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99"), 200);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99&strict=true"), 409);
 
   const events = `${page.url()}/streams/compacted/events`;
   for (const key of ["tea", "milk", "tea", "tea", "rice", "rice", "salt"]) await fetch(`${events}?key=${key}`, { method: "POST", body: "{}" });
@@ -43,6 +46,9 @@ test("sse.md: the examples, the statuses that stop EventSource, event names, and
   const page = await runPage(t, "sse.md");
   const resumeAfter = (id) => statusOf(page, `-H 'Accept: text/event-stream' -H 'Last-Event-ID: ${id}'`, "/streams/orders/events");
 
+  await fetch(`${page.url()}/streams/orders/events?through=1`, { method: "DELETE" });
+  const gap = await page.shell(`curl -H 'Accept: text/event-stream' '${page.url()}/streams/orders/events?after=0&safe=true'`);
+  assert.match(gap, /^event: gap\ndata: {"@type":"GapSignal",.*"reason":"trimmed"}$/m);
   assert.equal(await resumeAfter(0), 409);
   assert.equal(await resumeAfter(2), 204);
 
@@ -62,6 +68,10 @@ test("patterns.md: the examples, a range, and a pattern has no snapshots", async
   assert.equal(events, '["orders.eu",1,1]\n["orders.us",1,2]\n');
   assert.match(await page.shell("streamld read --match 'orders.*' --consumer billing --format payload"), /^{"id":2}\n/);
   assert.equal(await statusOf(page, "", "/events?prefix=orders.&from=snapshot"), 400);
+
+  await page.shell("streamld close orders.us");
+  const end = /^event: end\nid: (.+)\ndata: {"@type":"StreamEnded","stream":"orders.us",.*"position":"\1"}$/m;
+  await until(() => end.test(page.output("subscriber")), "the end of one stream");
 });
 
 test("payloads.md: the examples", async (t) => {
