@@ -22,6 +22,7 @@ describe("the guide to a live chart", () => {
     const proxy = await startServer(t, {}, async (server) => {
       const block = changed(namedBlock("docs/guides/live-chart.md", "chart-site"), [
         ["app.example", "localhost"],
+        ["/etc/ssl/chart", "/etc/ssl/localhost"],
         ["127.0.0.1:8080", `127.0.0.1:${gatewayPort}`],
         ["/var/www", server.folder],
         ["server {", "server { access_log /var/log/nginx/access.log;"], // As in Debian's nginx.conf.
@@ -32,6 +33,7 @@ describe("the guide to a live chart", () => {
     const guide = await openChartGuide(t, {
       "https://app.example": site,
       "/var/www": proxy.folder,
+      "/etc/ssl": `${proxy.folder}/ssl`,
       "sudo ": "",
       "--trusted-proxy": `--listen 127.0.0.1:${gatewayPort} --trusted-proxy`,
     });

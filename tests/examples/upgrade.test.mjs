@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: release
 //
-// The store commands of docs/operations/upgrade.md and docs/operations/migrate-format-1.md.
+// The store commands of docs/operations/upgrade.md.
 // tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
@@ -29,13 +29,13 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
   assert.notEqual(downgraded.epoch, upgraded.epoch);
 });
 
-test("the migration page converts a store in format 1", async (t) => {
+test("the documented migration converts a store in format 1", async (t) => {
   const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
-  const page = await openManualPage(t, "docs/operations/migrate-format-1.md", { replace });
+  const page = await openManualPage(t, "docs/operations/upgrade.md", { replace });
   await copyFile(new URL("../fixtures/format-1/bb3e10a/sqlite.db", import.meta.url), `${page.dir}/streamld.db`);
   assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
 
-  await page.run();
+  await page.run({ until: "Downgrade" });
 
   assert.match(await page.shell("streamld verify streamld.db"), /schema version 2/);
 });

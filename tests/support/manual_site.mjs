@@ -1,5 +1,4 @@
-// A proxy and its gateway, configured as in docs/operations/proxies.md and, for h2c, load-balancing.md. Only host names, ports and file
-// paths are replaced.
+// A proxy and its gateway, configured as in docs/operations/proxies.md. Only host names, ports and file paths are replaced.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -8,7 +7,6 @@ import { text as readText } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { makeCertificate } from "./certificate.mjs";
 import { startGateway } from "./gateway.mjs";
-import { namedBlock } from "./named_block.mjs";
 import { freePort } from "./port.mjs";
 import { run } from "./process.mjs";
 import { changed, manualBlock, runPastedBlock, startServer } from "./proxies.mjs";
@@ -53,7 +51,7 @@ export function configuration(program, layout, upstream) {
   const edits = layout === "path" ? prefixEdits[program](manualBlock(`${program}-prefix`), host) : [];
   const block = changed(host, [...edits, [layouts.host.name, "localhost"]]);
   if (upstream !== "h2c") return block;
-  return changed(block, [[upstreamParts[program].exec(block)[0], namedBlock("docs/operations/load-balancing.md", `${program}-h2c`)]]);
+  return changed(block, [[upstreamParts[program].exec(block)[0], manualBlock(`${program}-h2c`)]]);
 }
 
 /** Starts the proxy and its gateway. `upstream` is "HTTP/1.1" or "h2c". `base` is the public URL, with a trailing slash. */
