@@ -1,21 +1,109 @@
 // engines: sqlite
 // builds: release
+// tools: chromium example
 //
-// Runs docs/guides/login.md.
+// Runs docs/guides/login.md with each kind of login, and uses its page in Chromium.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { sharedBrowser } from "../support/browser.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { shows } from "../support/web_page.mjs";
 
-test("the login guide", async (t) => {
-  const page = await openManualPage(t, "docs/guides/login.md");
-  await page.run();
+const path = "docs/guides/login.md";
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
-  const explanation = await page.shell(`curl '${page.url(3000)}/token?sub=ann@example.org' | streamld token explain --config streamld.conf`);
-  assert.match(explanation, /user\.ann@example%2Eorg\.\*/);
+async function startApplication(t, replace = {}) {
+  const guide = await openManualPage(t, path, { replace: { "npm install ./": "npm install --prefix . --offline --no-audit ./", ...replace } });
+  await guide.run();
+  await guide.shell(`
+    ln -s '${root}'/web/tenants-example/node_modules/{express,jsonwebtoken} node_modules
+    cp '${root}'/tests/examples/support/{login_app.mjs,ticket_page.html} .`);
+  await guide.start("backend", `node login_app.mjs ${guide.url(3000)}`);
+  await guide.listening(3000);
+  return guide;
+}
 
-  await page.shell(`echo 'anonymous-grant = {"subscribe":["public.*"]}' >> streamld.conf`);
-  await page.start("gateway", "streamld serve --config streamld.conf");
-  await page.shell("streamld publish public.board 7 --token-file tokens");
-  assert.equal(await page.shell("streamld read public.board --format payload"), "7\n");
+const order = (guide, user, item) => guide.shell(`sqlite3 -cmd '.timeout 5000' shop.db "INSERT INTO orders VALUES (NULL, '${user}', '${item}')"`);
+const statusOf = async (guide, resource, options = "") =>
+  Number(await guide.shell(`curl -o /dev/null -w '%{http_code}' ${options} $STREAMLD_URL/streams/${resource}`));
+
+describe("the login guide", () => {
+  const open = sharedBrowser();
+
+  it("shows each user only their own rows, across token expiry and until logout", async (t) => {
+    const guide = await startApplication(t, { '"5m"': '"3s"' });
+    const site = guide.url(3000);
+    const logIn = (user) => open(t, `${site}/login/${encodeURIComponent(user)}`);
+    await order(guide, "bob.*%", "rice");
+    await shows(await logIn("bob.*%"), "li", "rice");
+    const bob = await logIn("bob");
+    await shows(bob, "li", "milk");
+    await bob.goto(`${site}/?sub=alice`);
+    await bob.getByText("permission").waitFor();
+    await shows(bob, "li");
+
+    const alice = await logIn("alice");
+    const plain = await alice.context().newPage();
+    await plain.goto(`${site}/plain`);
+    const tabs = [alice, plain];
+    for (const tab of tabs) await shows(tab, "li", "tea");
+    await Promise.all([alice.waitForResponse(`${site}/token`), plain.waitForResponse(`${site}/ticket`)]);
+    await order(guide, "alice", "jam");
+    for (const tab of tabs) await shows(tab, "li", "tea", "jam");
+
+    await guide.shell(`
+      sqlite3 -cmd '.timeout 5000' shop.db "DELETE FROM orders WHERE user_id = 'alice'"
+      STREAMLD_TOKEN=$(streamld token sign --key-file jwt.key --admin --publish '*' --subscribe '*') streamld delete orders.alice --yes`);
+    await order(guide, "alice", "after the gap");
+    for (const tab of tabs) await shows(tab, "li", "after the gap");
+
+    await alice.context().clearCookies();
+    for (const tab of tabs) await tab.getByText("Logged out").waitFor();
+  });
+
+  it("gives a session's token no other permissions", async (t) => {
+    const guide = await startApplication(t);
+    const token = await guide.shell(`curl -f -b user=alice ${guide.url(3000)}/token`);
+    const alice = `--oauth2-bearer ${token}`;
+    assert.equal(await statusOf(guide, "orders.alice/events", alice), 200);
+    assert.equal(await statusOf(guide, "orders.bob/events", alice), 403);
+    assert.equal(await statusOf(guide, "orders.alice/events", `${alice} --json 1`), 403);
+    assert.equal(await statusOf(guide, "orders.alice/consumers/mailer", `${alice} -X PUT --json '{"offset":1}'`), 403);
+    assert.equal(await statusOf(guide, "orders.alice/events"), 401);
+    for (const listing of ["/streams", "/events?prefix=orders."]) {
+      const body = await guide.shell(`curl -f ${alice} '${guide.url()}${listing}'`);
+      assert.match(body, /orders\.alice/);
+      assert.doesNotMatch(body, /bob/);
+    }
+  });
+
+  it("accepts the tokens of an identity provider, with roles and public streams", async (t) => {
+    const guide = await startApplication(t, { 'fetch("/token")': 'fetch("/issue?sub=" + sub)' });
+    const site = guide.url(3000);
+    const provider = namedBlock(path, "provider").replace("http://127.0.0.1:3000", site).replace("https://login.example", site);
+    assert.doesNotMatch(provider, /https:/, "the issuer is the stand-in");
+    const serve = `${provider.trim()} ${namedBlock(path, "roles").trim()} --anonymous-grant '{"subscribe":["orders.public"]}'`;
+    await order(guide, "public", "water");
+    await guide.start("gateway", serve);
+    await shows(await open(t, `${site}/?sub=alice`), "li", "tea");
+
+    const as = (claims) => `--oauth2-bearer "$(curl '${site}/issue?${claims}')"`;
+    assert.equal(await statusOf(guide, "orders.alice/events", as("sub=bob")), 403);
+    assert.equal(await statusOf(guide, "orders.alice/events", as("sub=bob&roles=support")), 200);
+    assert.equal(await statusOf(guide, "orders.public/events"), 200);
+    const explanation = await guide.shell(`curl '${site}/issue?sub=ann@example.org&orgs=acme' | ${serve.replace("serve", "token explain")}`);
+    assert.match(explanation, /orders\.ann@example%2Eorg.*org\.acme\.\*/s);
+  });
+
+  it("takes the user from a proxy's header", async (t) => {
+    const guide = await openManualPage(t, path);
+    await guide.run({ until: "Sign tokens in your backend" });
+    await guide.start("gateway", namedBlock(path, "proxy"));
+    const alice = "-H 'X-Forwarded-User: alice' -H 'Origin: https://app.example'";
+    assert.equal(await statusOf(guide, "orders.alice/events", alice), 200);
+    assert.equal(await statusOf(guide, "orders.bob/events", alice), 403);
+  });
 });

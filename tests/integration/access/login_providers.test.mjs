@@ -1,11 +1,10 @@
 // engines: sqlite
 // builds: quick asan
 //
-// Runs the commands of docs/guides/login-providers.md against a loopback stand-in for each provider. The rows follow the
+// Uses the settings of docs/guides/login-providers.md against a loopback stand-in for each provider. The rows follow the
 // providers' documented key and token formats. No test contacts a real service.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -16,7 +15,8 @@ import { at, call, publish } from "../../support/http.mjs";
 import { makeKeyPair } from "../../support/key_pair.mjs";
 
 const guide = readFileSync(new URL("../../../docs/guides/login-providers.md", import.meta.url), "utf8");
-const commands = new Map([...guide.matchAll(/^##+ (.*)\n(?:(?!#).*\n)*?```sh skip\n([^`]*)```/gm)].map(([, title, text]) => [title, text]));
+const tableRows = guide.match(/^\| .*`--.*/gm).map((line) => line.replaceAll("`", "").split(/ *\| */));
+const settings = new Map(tableRows.map(([, provider, ...cells]) => [provider, cells]));
 
 const secret = "a legacy JWT secret of more than 32 bytes";
 const [rsa, otherRsa] = [1, 2].map(() => makeKeyPair("rsa", { modulusLength: 2048 }));
@@ -54,7 +54,7 @@ const entra = {
 };
 const graphToken = { aud: "00000003-0000-0000-c000-000000000000" };
 
-// The keys are the guide's headings. `withoutRole` changes the claims so that only the first readable stream remains.
+// The keys are the names in the guide's table. `withoutRole` changes the claims so that only the first readable stream remains.
 // The changes in `unprivileged` must result in 403, and those in `invalid` in 401.
 const providers = {
   Keycloak: {
@@ -92,7 +92,7 @@ const providers = {
     algorithm: "ES256",
     withoutRole: { app_metadata: { provider: "email" } },
   },
-  "Legacy JWT secret": { ...supabase, algorithm: "HS256", withoutRole: { app_metadata: { teams: [] } } },
+  "Supabase, legacy secret": { ...supabase, algorithm: "HS256", withoutRole: { app_metadata: { teams: [] } } },
   Clerk: {
     issuer: "https://clerk.app.example",
     jwksUrl: "https://clerk.app.example/.well-known/jwks.json",
@@ -131,7 +131,7 @@ const providers = {
       "a Graph token": graphToken,
     },
   },
-  "Version 1 tokens": {
+  "Entra, version 1": {
     ...entra,
     issuer: "https://sts.windows.net/TENANT_ID/",
     jwksUrl: "https://login.microsoftonline.com/TENANT_ID/discovery/keys",
@@ -180,27 +180,30 @@ async function startStandIn(t, { issuer, jwksUrl, keys, cacheControl }) {
   return localize;
 }
 
-/** The options of a `streamld serve` command, as a shell splits them. */
-function optionsOf(t, command) {
-  const words = execFileSync("sh", ["-c", `streamld() { shift; printf '%s\\0' "$@"; }\n${command}`], { encoding: "utf8" });
-  const options = words.split("\0").slice(0, -1);
+/** The options of `streamld serve` for a row of the guide's table. A role's condition grants `tickets.*`. */
+function optionsOf(t, [flags, required, userId, roles]) {
+  const grant = (pattern, condition) => {
+    const claims = [required, condition].filter(Boolean).join();
+    return ["--jwt-grant", JSON.stringify({ ...(claims && { require: JSON.parse(`{${claims}}`) }), subscribe: [pattern] })];
+  };
+  const roleGrants = roles.split(", ").flatMap((role) => (role.startsWith('"') ? grant("tickets.*", role) : grant(role)));
+  const options = [...flags.split(" "), ...grant(`user.${userId}.*`), ...roleGrants];
   for (const [index, option] of options.entries()) {
     if (option === "--oidc-issuer" || option === "--jwt-keys") assert.doesNotMatch(options[index + 1], /^https:/, "a host has no stand-in");
   }
   return options.map((word) => (word === "supabase.key" ? operatorFile(`${secret}\n`, t) : word));
 }
 
-test("every command in the guide has a row", () => {
-  assert.deepEqual([...commands.keys()], Object.keys(providers));
-  assert.equal(guide.match(/^streamld serve/gm).length, commands.size);
+test("every provider in the guide is tested", () => {
+  assert.deepEqual([...settings.keys()], Object.keys(providers));
 });
 
-for (const [heading, provider] of Object.entries(providers)) {
-  test(`${heading}: a user can read only the granted streams, and foreign tokens are refused`, async (t) => {
+for (const [title, provider] of Object.entries(providers)) {
+  test(`${title}: a user can read only the granted streams, and foreign tokens are refused`, async (t) => {
     const { issuer, algorithm = "RS256", header, claims, readable, forbidden = [], withoutRole, unprivileged = {}, invalid = {} } = provider;
     const localize = await startStandIn(t, provider);
     const tokens = operatorFile(tokenLines({ backend: { publish: ["*"] } }), t);
-    const gateway = await startGateway(t, { args: [...optionsOf(t, localize(commands.get(heading))), "--tokens", tokens] });
+    const gateway = await startGateway(t, { args: [...optionsOf(t, settings.get(title).map(localize)), "--tokens", tokens] });
 
     const asUser = (changes) => {
       const all = { iss: issuer, iat: dateIn(-5), exp: dateIn(600), ...claims, ...changes };
