@@ -5,6 +5,7 @@
 // The recipes of docs/guides/curl.md print what the page shows.
 
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
 import { openManualPage } from "../support/manual_page.mjs";
 import { until } from "../support/wait.mjs";
@@ -12,6 +13,10 @@ import { until } from "../support/wait.mjs";
 test("the curl recipes print what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/guides/curl.md");
   await page.run();
+  await copyFile(new URL("worker.sh", import.meta.url), `${page.dir}/worker.sh`);
+  await page.start("worker", "bash worker.sh orders audit");
+  const stored = "starting after event 0\nevent 1: order 101\nevent 2: order 102\nevent 3: order 103\n";
+  await until(() => page.output("worker") === stored, "the stored events");
 
   await t.test("the worker retries while the gateway is down", async () => {
     await page.stop("gateway");

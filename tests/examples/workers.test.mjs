@@ -2,7 +2,7 @@
 // builds: release
 // tools: python
 //
-// Runs docs/guides/workers.md and docs/guides/workers-scaling.md. Only the advisory lock uses Postgres; the store is SQLite.
+// Runs docs/guides/workers.md and locked_worker.py. Only the advisory lock uses Postgres; the store is SQLite.
 
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
@@ -31,7 +31,7 @@ test("the workers guide", async (t) => {
   const receipts = `${python} worker.py orders receipts`;
   await page.run({ until: "Handle a gap" });
   await stopAt(page, 2);
-  await page.run();
+  await page.run({ until: "Run one active worker with a standby" });
 
   await t.test("the worker resumes after its saved offset", async () => {
     await page.shell(`streamld publish orders '{"id":103}'`);
@@ -98,23 +98,27 @@ test("the workers guide", async (t) => {
   });
 });
 
-test("the guide to standby and parallel workers", async (t) => {
+test("standby workers", async (t) => {
   const database = await freshDatabase();
-  const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} `, "TAKEOVER_DELAY = 10": "TAKEOVER_DELAY = 0" };
-  const page = await openManualPage(t, "docs/guides/workers-scaling.md", { replace });
+  const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} ` };
+  const page = await openManualPage(t, "docs/guides/workers.md", { replace });
   t.after(() => database.drop());
   await usePythonClient(page);
-  const workersGuide = await readFile(new URL("../../docs/guides/workers.md", import.meta.url), "utf8");
-  await writeFile(join(page.dir, "worker.py"), /^```python file=worker.py\n(.*?)^```$/ms.exec(workersGuide)[1]);
+  const lockedWorker = await readFile(new URL("locked_worker.py", import.meta.url), "utf8");
+  await writeFile(join(page.dir, "locked_worker.py"), lockedWorker.replace("TAKEOVER_DELAY = 10", "TAKEOVER_DELAY = 0"));
 
+  await page.run({ until: "Handle a gap" });
+  await stopAt(page, 2);
   await page.run({ until: "On several hosts: a Postgres advisory lock" });
+  await prints(page, "worker", /starting after event 2/);
   await page.start("second", `flock --no-fork receipts.lock ${python} worker.py orders receipts`);
   await page.shell('until grep -q -- "-> FLOCK.*:$(stat -c %i receipts.lock) " /proc/locks; do sleep 0.05; done');
   assert.equal(page.output("second"), "", "the standby waits for the lock");
-  await stopAt(page, 1);
-  await prints(page, "second", /starting after event 1/);
+  await stopAt(page, 2);
+  await prints(page, "second", /starting after event 2/);
   await page.stop("second");
-  await page.run({ until: "Scale by splitting the work across streams" });
+  await page.run();
+  await prints(page, "worker", /acquired the lock\nstarting after event 2/);
   await page.start("second", `LOCK_DATABASE_URL='${database.url}' ${python} locked_worker.py orders receipts`);
   await prints(page, "second", /^waiting for the lock\n$/);
 
@@ -122,6 +126,5 @@ test("the guide to standby and parallel workers", async (t) => {
     SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_database ON database = pg_database.oid
     WHERE locktype = 'advisory' AND datname = current_database()"`);
   await prints(page, "worker", /lost the lock: /);
-  await prints(page, "second", /acquired the lock\nstarting after event 1/);
-  await page.run();
+  await prints(page, "second", /acquired the lock\nstarting after event 2/);
 });

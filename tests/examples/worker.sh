@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Usage: bash worker.sh STREAM CONSUMER
+# Exits with status 3 at a gap. Names are not percent-encoded, so use only letters, digits, ".", "_" and "-" in them.
+set -euo pipefail
+stream=$1 consumer=$2
+url=${STREAMLD_URL:-http://127.0.0.1:8080}/streams/$stream
+response=$(mktemp)
+trap 'rm -f "$response"' EXIT
+
+# Replace this with your own work. It must be safe to run twice for one event.
+process() {
+  jq -r '"event \(.sequence): order \(.payload.id)"' <<<"$1"
+}
+
+# Sends a request, retries temporary failures, and writes the body to the file $response.
+call() {
+  local status
+  status=$(curl -sS --max-time 45 --retry 10 --retry-all-errors -o "$response" -w '%{http_code}' \
+    ${STREAMLD_TOKEN:+--oauth2-bearer "$STREAMLD_TOKEN"} "$@")
+  case $status in
+    200) ;;
+    409) echo "gap: $(cat "$response")" >&2; exit 3 ;;
+    *) echo "HTTP $status: $(cat "$response")" >&2; exit 1 ;;
+  esac
+}
+
+save_offset() {
+  call -X PUT -d "{\"offset\":$1}" "$url/consumers/$consumer"
+}
+
+epoch_file=$stream.$consumer.epoch
+if [ ! -s "$epoch_file" ]; then
+  call "$url"
+  jq -r .epoch "$response" >"$epoch_file"
+fi
+epoch=$(cat "$epoch_file")
+
+save_offset 0
+cursor=$(jq .offset "$response")
+echo "starting after event $cursor"
+
+closed=false
+until [ "$closed" = true ]; do
+  call "$url/events?after=$cursor&epoch=$epoch&wait=30"
+  cursor=$(jq .next "$response")
+  closed=$(jq .closed "$response")
+  mapfile -t events < <(jq -c '.events[]' "$response")
+  for event in "${events[@]}"; do
+    process "$event"
+    save_offset "$(jq .sequence <<<"$event")"
+  done
+done
