@@ -14,6 +14,11 @@ test("the capture guide", async (t) => {
     streamld capture sqlite:shop.db orders --print > up.sql
     sqlite3 -bail -cmd '.timeout 5000' shop.db 'BEGIN IMMEDIATE' '.read up.sql' 'COMMIT'`);
   await page.run();
+
+  await page.shell(`sqlite3 -cmd '.timeout 5000' shop.db "CREATE TABLE issues (id INTEGER PRIMARY KEY, is_private BOOLEAN, deleted_at TEXT);
+    INSERT INTO issues VALUES (1, false, NULL), (2, true, NULL)"`);
+  const summary = await page.shell("streamld capture sqlite:shop.db issues --where deleted_at=null --where is_private=false");
+  assert.match(summary, /\(1 row\).*Only rows with: +deleted_at=null, is_private=false/s);
   assert.match(await page.shell("streamld read orders --latest"), /"status":"paid"/, "the stream keeps its events");
   assert.doesNotMatch(page.output("subscriber"), /card/);
 });

@@ -12,6 +12,8 @@ test("the examples print what the guide shows, and the commands that it mentions
   const manual = await openManualPage(t, "docs/guides/command-line.md");
   await manual.run();
 
+  const importOnce = "seq 3 | streamld publish imports --ndjson --idempotency-key import-1";
+  assert.equal(await manual.shell(`${importOnce}; ${importOnce}`), "1-3\n1-3\n");
   assert.equal(await manual.shell("seq 5000 | streamld publish numbers --ndjson"), "1-5000\n");
   await manual.start("tail", "streamld tail orders --after 2 --format payload");
   assert.equal(await manual.shell(`echo '{"id":3}' | streamld publish orders --key us`), "3\n");

@@ -35,6 +35,7 @@ describe("the guide to LLM responses", () => {
   it("resumes a response, and reports failed, expired and unknown ones", async (t) => {
     const guide = await openManualPage(t, path, { replace: controlledModel });
     await guide.run();
+    await guide.shell(`printf 'data: {"delta":"Hello"}\n\ndata: [DONE]\n\n' | streamld publish response.piped --sse --close`);
     assert.equal(await guide.shell("streamld tail response.piped --after 0 --format payload"), '{"delta":"Hello"}\n"[DONE]"\n');
     const site = guide.url(3000);
     const pause = join(guide.dir, "pause");

@@ -29,10 +29,10 @@ describe("the guide to notifications", () => {
     await laptop.getByRole("button", { name: "The build passed" }).click();
     await showsInbox(phone, "1 unread", "Please review", "The build passed");
     await laptop.reload();
-    await guide.run({ until: "Revoke access" });
+    await guide.run();
     for (const page of [laptop, phone]) await showsInbox(page, "0 unread", "The build passed");
 
-    await guide.run();
+    await guide.shell("streamld publish revocations '{}' --key alice");
     for (const page of [laptop, phone]) await showsInbox(page, "Logged out");
     await guide.shell("streamld publish user.alice.inbox 1 --close");
     const errors = await guide.shell("node notify.mjs 10 '<b>Hello</b>' alice bob@example.org", { fails: true });

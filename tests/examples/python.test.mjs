@@ -5,7 +5,7 @@
 // Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its backend from Chromium.
 
 import assert from "node:assert/strict";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -21,7 +21,6 @@ const createEnvironment = `${python} -m venv --without-pip --system-site-package
 const install = "python -m pip install --no-index --no-build-isolation --no-cache-dir";
 const replace = {
   "python3 -m venv": createEnvironment,
-  "pip install fastapi uvicorn": "",
   "pip install django gunicorn": "",
   "pip install": install,
   // The workers inherit an open connection. Using it mixes up responses only by chance, so any use is an error.
@@ -35,12 +34,6 @@ application = get_wsgi`,
   ", timeout=3, retry_for=5": "",
   ", timeout=5, retry_for=15": "",
   "/path/to/streamld": `'"$PWD"'/repository`,
-  // The model pauses before a word while the file "pause-WORD" exists, and fails at the word "crash".
-  "await asyncio.sleep(0.2)": `import os
-        while os.path.exists(f"pause-{word}"):
-            await asyncio.sleep(0.01)
-        assert word != "crash"
-        await asyncio.sleep(0.001)`,
 };
 
 const prompt = "<b>Why</b> 日本?";
@@ -85,6 +78,9 @@ describe("the Python guide", () => {
       mkdir -p repository/web; cd repository; cp -r '${root}/web/python' web; cp '${root}/.gitignore' .
       git init; git add .; git -c user.name=Test -c user.email=test@example.org commit --no-gpg-sign -m Test)`);
     await guide.run({ until: "Stream a model's response with FastAPI" });
+    await guide.listening(3000);
+    const note = `${guide.url(3000)}/notes/1`;
+    assert.equal(await guide.shell(`curl ${note} -d text=Hello; curl ${note}`), '{"version": 1}{"text": "Hello"}');
     await readNotesConcurrently(guide);
     await guide.stop("django");
 
@@ -98,9 +94,12 @@ describe("the Python guide", () => {
     const [, html] = /^```html file=index.html\n(.*?)^```$/ms.exec(await readFile(join(root, "docs/guides/llm-streaming.md"), "utf8"));
     await writeFile(join(guide.dir, "index.html"), html.replaceAll("http://127.0.0.1:8080", guide.url()));
     await guide.run();
+    await copyFile(new URL("support/fastapi_app.py", import.meta.url), join(guide.dir, "app.py"));
+    await guide.start("backend", `python -m uvicorn app:app --port ${new URL(guide.url(8000)).port}`);
     await guide.listening(8000);
 
     const serve = `streamld serve --allow-origin ${guide.url(8000)}`;
+    await guide.start("gateway", serve);
     const pauses = [40, 80];
     for (const word of pauses) await writeFile(join(guide.dir, `pause-${word}`), "");
     const page = await open(t, guide.url(8000));

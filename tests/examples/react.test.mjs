@@ -42,7 +42,7 @@ describe("the guide to React", () => {
     const guide = await openManualPage(t, "docs/guides/react.md", { replace });
     await guide.run({ until: "Install React and Vite" });
     await installPackages(guide.dir);
-    await guide.run({ until: "Publish from the backend" });
+    await guide.run();
     const page = await open(t, guide.url(5173, "localhost"));
     await shows(page, "h1, p", "No topic", "No messages yet.", "Connected (websocket)");
 
@@ -51,7 +51,7 @@ describe("the guide to React", () => {
     page.once("dialog", (dialog) => dialog.accept("Lunch"));
     await page.getByRole("button", { name: "Change topic" }).click();
     await shows(page, "h1", "Lunch");
-    await guide.run();
+    await guide.shell(`streamld publish chat '{"text":"Hello from the backend"}'`);
     await shows(page, "li", "Hello", "Hello from the backend");
 
     await guide.shell(`seq -f '{"text":"%g"}' 20 | streamld publish chat --ndjson`);
