@@ -55,7 +55,10 @@ export function drawRead(random) {
 
 export class Recording {
   #text = "";
+  #startedAt = performance.now();
   hasEnded = false;
+  /** The position at which a long-poll's wait ends depends on the speed of the machine. */
+  hasTimedOut = false;
 
   constructor(gateway, read) {
     if (read.message) this.#subscribe(gateway, read);
@@ -74,6 +77,7 @@ export class Recording {
 
   #request(gateway, { path, accept = "*/*", role }) {
     const request = http.get(gateway.base + path, { agent: false, headers: { accept, ...as(role) } }, (response) => {
+      this.hasTimedOut = path.includes("wait=60") && performance.now() - this.#startedAt >= 60_000;
       this.#text += `status ${response.statusCode}\n${response.rawHeaders.join("\n")}\n\n`;
       response.setEncoding("latin1").on("data", (text) => (this.#text += text));
       response.on("error", () => {}).on("close", () => this.#end(response.complete ? "complete" : "aborted"));
