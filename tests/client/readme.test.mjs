@@ -39,7 +39,7 @@ describe("the README and the reference of the client", () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it("has examples", () => assert.equal(examples.length, 6));
+  it("has examples", () => assert.equal(examples.length, 7));
 
   it("gives the installation commands that the React guide runs", async () => {
     const guide = await readFile(join(web, "../docs/guides/react.md"), "utf8");
