@@ -41,6 +41,18 @@ function freezeTree(pid) {
   return tree;
 }
 
+/** A Postgres process that stops outside a system call can hold a spinlock, which would block the whole server. */
+async function stopInSystemCall(pid) {
+  const call = () => readIfPresent(`/proc/${pid}/syscall`);
+  await until(async () => {
+    signal(pid, "SIGSTOP");
+    await until(() => !call().startsWith("running"), "a stopped process");
+    if (!call().startsWith("-1")) return true;
+    signal(pid, "SIGCONT");
+    return false;
+  }, "a process in a system call");
+}
+
 function killTree(pid) {
   for (const member of freezeTree(pid)) signal(member, "SIGKILL");
 }
@@ -121,7 +133,7 @@ export class Cluster {
 
   /** Stops the primary's WAL senders, so that its next commits reach no standby. */
   async holdReplication() {
-    for (const { pid } of await this.sql("SELECT pid FROM pg_stat_replication")) signal(pid, "SIGSTOP");
+    for (const { pid } of await this.sql("SELECT pid FROM pg_stat_replication")) await stopInSystemCall(pid);
   }
 
   /** Kills the primary, and waits until another node commits a write. Returns the times of the steps. */
