@@ -68,7 +68,7 @@ class Side {
 }
 
 async function assertSameBytes(ours, theirs) {
-  const differ = (a, b) => a.text !== b.text && !a.hasTimedOut && !b.hasTimedOut;
+  const differ = (a, b) => a.text !== b.text && !(a.hasTimedOut && b.hasTimedOut);
   const firstDifference = () => ours.recordings.findIndex((recording, index) => differ(recording, theirs.recordings[index]));
   try {
     await until(async () => firstDifference() < 0, "the same bytes", 10);

@@ -77,7 +77,7 @@ export class Recording {
 
   #request(gateway, { path, accept = "*/*", role }) {
     const request = http.get(gateway.base + path, { agent: false, headers: { accept, ...as(role) } }, (response) => {
-      this.hasTimedOut = path.includes("wait=60") && performance.now() - this.#startedAt >= 60_000;
+      this.hasTimedOut = path.includes("wait=60") && performance.now() - this.#startedAt >= 59_000;
       this.#text += `status ${response.statusCode}\n${response.rawHeaders.join("\n")}\n\n`;
       response.setEncoding("latin1").on("data", (text) => (this.#text += text));
       response.on("error", () => {}).on("close", () => this.#end(response.complete ? "complete" : "aborted"));
