@@ -8,11 +8,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { spread } from "../../support/delays.mjs";
-import { startGateway } from "../../support/gateway.mjs";
+import { program, startGateway } from "../../support/gateway.mjs";
 import { assertSequences, at, call, fill, publish, readAll } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { freshDatabase, PostgresServer, SqlSession, withSql } from "../../support/postgres.mjs";
+import { runOk } from "../../support/run.mjs";
 import { patient, scaled } from "../../support/scale.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { needsCommand } from "../../support/tools.mjs";
@@ -76,6 +77,18 @@ describe("behind PgBouncer", { skip: needsCommand(pgbouncer, "--version") }, () 
     const times = await wakeTimes(gateway, database.url, "woken", scaled(15, 5));
     t.diagnostic(`from the commit to the reader: ${times.shown}`);
     assert.ok(times.p50 < patient(2) * 1000, times.shown);
+  });
+
+  test("the commands that open the store work", async (t) => {
+    const [source, target] = [await behindPgBouncer(t), await behindPgBouncer(t)];
+    t.after(() => Promise.all([source.database.drop(), target.database.drop()]));
+    await withSql(source.through, (session) => session.run("CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (7)"));
+
+    await runOk(program, "capture", source.through, "orders");
+    await runOk("bash", "-o", "pipefail", "-c", '"$0" export "$1" | "$0" import "$2"', program, source.through, target.through);
+    for (const command of ["migrate", "restore", "verify"]) await runOk(program, command, target.through);
+
+    assert.equal(await runOk(program, "read", "orders", "--format", "payload", "--store", target.through), '{"id":7}\n');
   });
 
   test("with a listen URL past it wakes are immediate", async (t) => {
