@@ -68,7 +68,7 @@ class Side {
 }
 
 async function assertSameBytes(ours, theirs) {
-  const differ = (a, b) => a.text !== b.text && !(a.hasTimedOut && b.hasTimedOut);
+  const differ = (a, b) => a.text !== b.text && !(a.dependsOnTiming && b.dependsOnTiming);
   const firstDifference = () => ours.recordings.findIndex((recording, index) => differ(recording, theirs.recordings[index]));
   try {
     await until(async () => firstDifference() < 0, "the same bytes", 10);
@@ -113,6 +113,7 @@ async function compare(t, store) {
     }
     await assertSameBytes(...sides);
     const before = sides[0].witness.text;
+    for (const recording of sides.flatMap((side) => side.recordings)) recording.hasWaited ||= recording.read.path && recording.text === "";
     await change();
     await onBoth((side) => until(() => side.witness.text !== before, "the change"));
     await becomeIdle();

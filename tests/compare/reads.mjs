@@ -56,9 +56,10 @@ export function drawRead(random) {
 export class Recording {
   #text = "";
   #startedAt = performance.now();
+  #hasTimedOut = false;
   hasEnded = false;
-  /** The position at which a long-poll's wait ends depends on the speed of the machine. */
-  hasTimedOut = false;
+  /** True if a change began before the response did. Only a long-poll waits that long. */
+  hasWaited = false;
 
   constructor(gateway, read) {
     if (read.message) this.#subscribe(gateway, read);
@@ -70,6 +71,11 @@ export class Recording {
     return this.#text.replace(/^(retry: |Date\n|X-Request-Id\n|Stream-Cursor\n).*/gm, "$1").replace(/"streamCursor":"\d+"/g, "");
   }
 
+  /** A long-poll can time out on either side of a commit, and get a repaired row before or after the staleness ends. */
+  get dependsOnTiming() {
+    return this.#hasTimedOut || (this.hasWaited && this.#text.includes('"price":2'));
+  }
+
   #end(how) {
     this.#text += `\n${how}`;
     this.hasEnded = true;
@@ -77,7 +83,7 @@ export class Recording {
 
   #request(gateway, { path, accept = "*/*", role }) {
     const request = http.get(gateway.base + path, { agent: false, headers: { accept, ...as(role) } }, (response) => {
-      this.hasTimedOut = path.includes("wait=60") && performance.now() - this.#startedAt >= 59_000;
+      this.#hasTimedOut = path.includes("wait=60") && performance.now() - this.#startedAt >= 59_000;
       this.#text += `status ${response.statusCode}\n${response.rawHeaders.join("\n")}\n\n`;
       response.setEncoding("latin1").on("data", (text) => (this.#text += text));
       response.on("error", () => {}).on("close", () => this.#end(response.complete ? "complete" : "aborted"));
