@@ -105,10 +105,11 @@ BEGIN
     IF (source = p_relation OR source IN (SELECT pg_partition_ancestors(p_relation))) IS NOT TRUE THEN
         RETURN NULL;
     END IF;
+    -- An older snapshot does not show attisdropped, so the current name must identify a dropped column.
     WITH attribute AS (
-        SELECT attnum, (streamld.capture_column_path(source, attnum))[3] AS name
-        FROM pg_attribute
-        WHERE attrelid = source AND attnum > 0 AND has_column_privilege(source, attnum, 'SELECT') IS NOT NULL) -- Not dropped.
+        SELECT attnum, path[3] AS name
+        FROM pg_attribute, streamld.capture_column_path(source, attnum) AS path
+        WHERE attrelid = source AND attnum > 0 AND NOT starts_with(path[3], '........pg.dropped.'))
     SELECT jsonb_object_agg(c.key, a.name)
     INTO names
     FROM jsonb_each(saved -> 'numbers') AS c
