@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(every_table_can_be_replicated) {
 }
 
 BOOST_AUTO_TEST_CASE(names_may_come_from_columns_with_a_collation) {
-    client.run("CREATE COLLATION other (provider = icu, locale = 'de');"
+    client.run("CREATE COLLATION other FROM \"POSIX\";"
                "CREATE TABLE shop (name text COLLATE \"C\", key text COLLATE other);"
                "INSERT INTO shop VALUES ('s', 'k')");
 

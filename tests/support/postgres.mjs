@@ -85,6 +85,15 @@ export async function withSql(url, use) {
   }
 }
 
+/** The major version of the shared server. */
+export const serverVersion = async () => Number.parseInt(await psqlOk(sharedServer(), "SHOW server_version"), 10);
+
+/** Rewrites column compression and SQL-standard function bodies if the shared server lacks them. */
+export async function forThisVersion(sql) {
+  if ((await serverVersion()) >= 14) return sql;
+  return sql.replace(/^ALTER .* SET COMPRESSION .*/gm, "").replace(/BEGIN ATOMIC (.*) END/g, (_, body) => `LANGUAGE sql AS $$ ${body} $$`);
+}
+
 /** A database of one's own: {url, name, drop()}. */
 export async function freshDatabase(server = sharedServer()) {
   const name = `streamld_test_${randomBytes(8).toString("hex")}`;

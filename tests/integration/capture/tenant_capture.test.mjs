@@ -57,7 +57,10 @@ describe("a template", () => {
   });
 
   test("encodes values as a grant does, compares their bytes, and reports an invalid name", async () => {
-    if (usesPostgres) await sql("CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
+    // A server without ICU has no collation that ignores case.
+    if (usesPostgres)
+      await sql(`DO $$ BEGIN CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+        EXCEPTION WHEN feature_not_supported THEN CREATE COLLATION nocase FROM "POSIX"; END $$`);
     await sql(`CREATE TABLE names (id text, tenant text COLLATE nocase, PRIMARY KEY (id)); INSERT INTO names VALUES ('1', 'é%*/.x'), ('2', 'a\tb')`);
     assert.match((await capture("names", "--stream", "n/{TENANT}")).stderr, /1 change was not published because a row's stream name/);
     await sql(`INSERT INTO names VALUES ('3', 'é%*/.x'), ('4', 'a'), ('5', '${"*".repeat(171)}'), ('', 'a'), ('6', '{TENANT}');

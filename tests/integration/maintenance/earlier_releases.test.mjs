@@ -13,7 +13,7 @@ import { bearer, jwt, operatorFile } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { ready, startMirror } from "../../support/mirrors.mjs";
-import { freshDatabase, psqlOk, usesPostgres } from "../../support/postgres.mjs";
+import { forThisVersion, freshDatabase, psqlOk, usesPostgres } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
 import { asUser, loginArgs, statusOf } from "../../support/revocations.mjs";
 import { command, exportOf, table } from "../../support/transfer.mjs";
@@ -27,7 +27,7 @@ async function oldStore(t, commit) {
   if (usesPostgres) {
     const database = await freshDatabase();
     t.after(database.drop);
-    await psqlOk(database.url, readFixture(commit, "postgres.sql").replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
+    await psqlOk(database.url, (await forThisVersion(readFixture(commit, "postgres.sql"))).replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
     return database.url;
   }
   const path = operatorFile("", t);

@@ -14,7 +14,7 @@ import { describe, test } from "node:test";
 import { program, runToEnd, startGateway } from "../../support/gateway.mjs";
 import { publish, readAll } from "../../support/http.mjs";
 import { brief, patternReaders } from "../../support/pattern_readers.mjs";
-import { freshDatabase, psqlOk, SqlSession, usesPostgres } from "../../support/postgres.mjs";
+import { forThisVersion, freshDatabase, psqlOk, SqlSession, usesPostgres } from "../../support/postgres.mjs";
 import { run, SqliteSession, sqliteOk } from "../../support/process.mjs";
 import { command, exportOf, move, withoutExpiredKey, withoutPositions } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
@@ -32,7 +32,7 @@ async function oldStore(t, commit = lastCommit) {
   if (usesPostgres) {
     const database = await freshDatabase();
     t.after(database.drop);
-    await psqlOk(database.url, readFixture(commit, "sql").replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
+    await psqlOk(database.url, (await forThisVersion(readFixture(commit, "sql"))).replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
     return database.url;
   }
   const directory = mkdtempSync(join(tmpdir(), "streamld-it-"));

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { call, publish } from "../../support/http.mjs";
-import { freshDatabase, psqlOk } from "../../support/postgres.mjs";
+import { forThisVersion, freshDatabase, psqlOk } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
 import { rulePath, setRule } from "../../support/retention.mjs";
 import { command, exportOf } from "../../support/transfer.mjs";
@@ -26,7 +26,7 @@ async function assertWhole(store) {
 async function createDatabase(t, sql = readFileSync(fixture("postgres.sql"), "utf8") + roles) {
   const { url, drop } = await freshDatabase();
   t.after(drop);
-  await psqlOk(url, sql);
+  await psqlOk(url, await forThisVersion(sql));
   return url;
 }
 
@@ -64,7 +64,10 @@ test("on Postgres, the printed migration gives the definitions and grants of a n
 
 test("on Postgres, a gateway without privileges lacks only closeAfter until the owner's gateway starts", async (t) => {
   const url = await createDatabase(t);
-  await psqlOk(url, "CREATE FUNCTION keep_five() RETURNS void BEGIN ATOMIC SELECT streamld.set_retention('x', count => 5); END");
+  await psqlOk(
+    url,
+    await forThisVersion("CREATE FUNCTION keep_five() RETURNS void BEGIN ATOMIC SELECT streamld.set_retention('x', count => 5); END"),
+  );
   const gateway = await startGateway(t, { store: `${url}?options=-crole%3Dstreamld_gateway` });
   await setRule(gateway, "x", { count: 1 });
   await publish(gateway, "x", 1, { query: "?key=k&ttl=1" });

@@ -12,7 +12,7 @@ import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { logs, succeeds } from "../../support/mirrors.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
-import { psql, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { forThisVersion, psql, psqlOk, SqlSession } from "../../support/postgres.mjs";
 import { asGateway, createDatabase, dump, schemaOf } from "../../support/postgres_schema.mjs";
 import { needsCommand } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
@@ -72,7 +72,7 @@ test("the printed migration can run twice, and keeps the user's objects and gran
   const wrapper = `{"streamldtype":"application/json","id":"7","data":[1]}`;
   await psqlOk(
     url,
-    `SELECT streamld.publish('s', '${wrapper}', 'w', 'application/vnd.streamld.attributed+json');
+    await forThisVersion(`SELECT streamld.publish('s', '${wrapper}', 'w', 'application/vnd.streamld.attributed+json');
     CREATE VIEW mine AS SELECT e.*, l.deleted, s.epoch, r.count
       FROM streamld.events AS e, streamld.latest('s') AS l, streamld.stream AS s, streamld.retention AS r ORDER BY e.sequence;
     CREATE FUNCTION streamld.keep_five() RETURNS void BEGIN ATOMIC SELECT streamld.set_retention('s', count => 5); END;
@@ -80,7 +80,7 @@ test("the printed migration can run twice, and keeps the user's objects and gran
     CREATE TRIGGER forbid BEFORE UPDATE ON streamld.event EXECUTE FUNCTION forbid();
     CREATE PUBLICATION listed FOR TABLE streamld.event, streamld.stream_head, streamld.journal_queue;
     GRANT EXECUTE ON FUNCTION streamld.set_retention TO streamld_publisher;
-    GRANT EXECUTE ON FUNCTION streamld.latest TO PUBLIC;`,
+    GRANT EXECUTE ON FUNCTION streamld.latest TO PUBLIC;`),
   );
   const usage = `SET ROLE streamld_publisher; SELECT streamld.keep_five(); SELECT * FROM streamld.latest('s'); RESET ROLE;
     TABLE mine; SELECT tablename FROM pg_publication_tables ORDER BY 1;`;

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";
 import { logs } from "../../support/mirrors.mjs";
-import { psqlOk, sharedServer, withSql } from "../../support/postgres.mjs";
+import { forThisVersion, psqlOk, sharedServer, withSql } from "../../support/postgres.mjs";
 import { asGateway, createDatabase, openStore, schemaOf } from "../../support/postgres_schema.mjs";
 import { setRule } from "../../support/retention.mjs";
 import { openSse } from "../../support/sse.mjs";
@@ -21,12 +21,7 @@ const sources = new URL("../../../store/postgres/sql/", import.meta.url);
 const read = (folder, name) => readFileSync(new URL(name, folder), "utf8");
 const roles = read(sources, "roles.sql");
 const printedSql = (...flags) => command(["sql", "--engine", "postgres", ...flags]);
-const hasCompression = Number(await psqlOk(sharedServer(), "SHOW server_version_num")) >= 140000;
-
-function dumpOf(release) {
-  const sql = read(fixtures, `${release}/postgres.sql`);
-  return hasCompression ? sql : sql.replace(/^ALTER .* SET COMPRESSION .*/gm, "");
-}
+const dumpOf = (release) => forThisVersion(read(fixtures, `${release}/postgres.sql`));
 
 // The application owns the schema `public`, and `streamld capture` installs and updates its own objects.
 const foreignObjects = /; Schema: public;|^-- Name: [^(;]*capture/;
@@ -35,7 +30,7 @@ test("after `migrate`, the store of each release has the schema of a new store",
   const expected = await schemaOf(await createDatabase(t, await printedSql("--roles")));
   for (const release of readdirSync(fixtures).filter((name) => name !== "README.md")) {
     await t.test(release, async (t) => {
-      const url = await createDatabase(t, dumpOf(release) + roles);
+      const url = await createDatabase(t, (await dumpOf(release)) + roles);
 
       await command(["migrate", url]);
 
@@ -46,7 +41,7 @@ test("after `migrate`, the store of each release has the schema of a new store",
 
 test("if a superuser migrates another role's schema, new functions get that owner and the grants", async (t) => {
   const owner = `streamld_owner_${process.pid}`;
-  const url = await createDatabase(t, `CREATE ROLE ${owner};\n${dumpOf("b1a1582").replaceAll(/OWNER TO \w+/g, `OWNER TO ${owner}`)}${roles}`);
+  const url = await createDatabase(t, `CREATE ROLE ${owner};\n${(await dumpOf("b1a1582")).replaceAll(/OWNER TO \w+/g, `OWNER TO ${owner}`)}${roles}`);
   const fresh = await createDatabase(
     t,
     `CREATE SCHEMA streamld AUTHORIZATION ${owner}; SET ROLE ${owner}; ${await printedSql()} RESET ROLE; ${roles}`,
@@ -83,7 +78,7 @@ test("neither a gateway, `migrate` nor the printed script changes a store with a
 });
 
 test("a gateway that cannot update the store warns, and works before and after the owner migrates", async (t) => {
-  const url = await createDatabase(t, dumpOf("22965a4e") + roles);
+  const url = await createDatabase(t, (await dumpOf("22965a4e")) + roles);
   const gateway = await startGateway(t, { store: asGateway(url) });
   await logs(gateway, /functions of an earlier version.*streamld migrate/);
   const reader = await openSse(gateway, "/events?prefix=new.");

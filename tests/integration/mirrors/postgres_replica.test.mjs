@@ -9,7 +9,7 @@ import { after, afterEach, before, describe, test } from "node:test";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
-import { PostgresServer, psqlOk, withSql } from "../../support/postgres.mjs";
+import { PostgresServer, psqlOk, serverVersion, withSql } from "../../support/postgres.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { capturedTable } from "../../support/staleness.mjs";
 import { firstItem, liveTransports, transports } from "../../support/transports.mjs";
@@ -38,8 +38,11 @@ describe("a read replica", () => {
   const startReplica = (owner, server, ...args) =>
     startGateway(owner, { store: server.url("postgres", "reader"), args: [...common, "--read-only", ...args] });
   const resume = () => sql(standby, "SELECT pg_wal_replay_resume() WHERE pg_is_in_recovery()");
-  const pause = () =>
-    until(async () => (await sql(standby, "SELECT pg_get_wal_replay_pause_state() FROM pg_wal_replay_pause()")) === "paused", "a pause");
+  async function pause() {
+    // Postgres 13 pauses before it applies the next record, but cannot report that state.
+    const isPaused = (await serverVersion()) >= 14 ? "pg_get_wal_replay_pause_state() = 'paused'" : "true";
+    await until(() => sql(standby, `SELECT ${isPaused} FROM pg_wal_replay_pause()`), "a pause");
+  }
 
   async function follow(t, path) {
     const reader = await openSse(replica, path);

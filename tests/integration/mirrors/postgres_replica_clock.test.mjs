@@ -31,7 +31,9 @@ test("a reconnect to a standby with a late clock is not taken for a restore", { 
   for (const sequence of [2, 3, 4]) {
     await publish(writer, "s", `${sequence}`);
     await until(async () => (await call(replica, "GET", at("s"))).json.head === sequence, `event ${sequence} on the replica`);
-    await psqlOk(standby.url(), "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name LIKE 'streamld%'");
+    const pids = await psqlOk(standby.url(), "SELECT array(SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'streamld%')");
+    const terminate = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = ANY ('${pids}')`;
+    await until(async () => (await psqlOk(standby.url(), terminate)) === "", "the end of the sessions");
   }
   await publish(writer, "s", "5");
 

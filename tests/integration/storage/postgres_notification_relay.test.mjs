@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call } from "../../support/http.mjs";
-import { PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { forThisVersion, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 
@@ -33,7 +33,7 @@ async function beginSilentPublish(session) {
 
 test("all gateways deliver the events of publishers that omit NOTIFY, also after a late commit", async (t) => {
   const server = await PostgresServer.create(t, { settings: slowDisk });
-  await psqlOk(server.url(), oldStore);
+  await psqlOk(server.url(), await forThisVersion(oldStore));
   const sessions = await Promise.all(Array.from({ length: 9 }, () => SqlSession.open(server.url())));
   t.after(() => Promise.all(sessions.map((session) => session.close())));
   const [publisher, ...crowd] = sessions;

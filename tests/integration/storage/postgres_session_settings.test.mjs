@@ -10,7 +10,7 @@ import { makeCertificate } from "../../support/certificate.mjs";
 import { operatorFile } from "../../support/credentials.mjs";
 import { program, startGateway } from "../../support/gateway.mjs";
 import { fill, readAll } from "../../support/http.mjs";
-import { freshDatabase, PostgresServer, psqlOk, serverUser } from "../../support/postgres.mjs";
+import { forThisVersion, freshDatabase, PostgresServer, psqlOk, serverUser } from "../../support/postgres.mjs";
 import { run } from "../../support/process.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -22,7 +22,7 @@ const samples = {
 for (const [name, dump] of Object.entries(samples)) {
   test(`in ${name}, session_replication_role does not restart the numbers of a deleted stream`, async (t) => {
     const database = await freshDatabase();
-    await psqlOk(database.url, dump);
+    await psqlOk(database.url, await forThisVersion(dump));
     const gateway = await startGateway(t, { store: database.url });
     t.after(database.drop);
     await fill(gateway, "s", 3);

@@ -9,7 +9,7 @@ import { describe, test } from "node:test";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { assertDense, at, call, publish } from "../../support/http.mjs";
 import { freePort } from "../../support/port.mjs";
-import { freshDatabase, sharedServer, withParts, withSql } from "../../support/postgres.mjs";
+import { freshDatabase, serverVersion, sharedServer, withParts, withSql } from "../../support/postgres.mjs";
 import { scaled } from "../../support/scale.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -47,7 +47,8 @@ describe("faulty starts on Postgres", { concurrency: 2 }, () => {
 
     const name = `${new URL(gateway.store).pathname.slice(1)}_latin`;
     await withSql(sharedServer(), async (session) => {
-      await session.run(`CREATE DATABASE ${name} ENCODING 'LATIN1' LOCALE_PROVIDER libc LOCALE 'C' TEMPLATE template0`);
+      const provider = (await serverVersion()) >= 15 ? "LOCALE_PROVIDER libc" : "";
+      await session.run(`CREATE DATABASE ${name} ENCODING 'LATIN1' ${provider} LOCALE 'C' TEMPLATE template0`);
       assertRefused(await serve(withParts(sharedServer(), { database: name })), /UTF-?8/i);
       await session.run(`DROP DATABASE ${name} WITH (FORCE)`);
     });

@@ -201,6 +201,7 @@ BOOST_AUTO_TEST_CASE(deadline_breaks_the_connection_and_the_server_stops) {
     postgres_session session;
     plain_postgres observer(session.url());
     const int pid = session.db().backend_pid();
+    const bool server_checks_clients = session.db().server_version() >= 140000;
     const auto began = steady_clock::now();
 
     const auto fault =
@@ -211,6 +212,7 @@ BOOST_AUTO_TEST_CASE(deadline_breaks_the_connection_and_the_server_stops) {
     BOOST_TEST(fault->sqlstate().empty());
     BOOST_TEST(session.db().is_broken());
     BOOST_TEST((steady_clock::now() - began < seconds(25)));
+    if (!server_checks_clients) return;
     expect_backend_gone(session.loop, observer, pid);
     BOOST_TEST((steady_clock::now() - began < seconds(50)));
 }
