@@ -81,6 +81,7 @@ describe("what clients cause", () => {
 
   test("a crowd that leaves at once does not fill the log, and what is left out is counted", async () => {
     const polls = 1500;
+    const start = performance.now();
     const before = lines("reader ended").length;
     for (let done = 0; done < polls; done += 50)
       await Promise.all(Array.from({ length: 50 }, () => call(gateway, "GET", at("s", "/events?after=40&wait=1"))));
@@ -88,7 +89,8 @@ describe("what clients cause", () => {
     const written = () => lines("reader ended").length - before;
 
     await until(() => written() + leftOut() === polls, "all are accounted for");
-    assert.ok(written() < polls / 2, `${written()}`);
+    const allowedPerShard = 100 + (10 * (performance.now() - start)) / 1000;
+    assert.ok(written() <= 2 * allowedPerShard, `${written()}`);
   });
 });
 
