@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { call, publishBatch, readAll } from "../../support/http.mjs";
 import { run } from "../../support/process.mjs";
 import { renewEpochs } from "../../support/restore.mjs";
+import { bySql } from "../../support/retention.mjs";
 import { python } from "../../support/tools.mjs";
 
 /** `command`: the program and its arguments. Each run places one order of 20 and counts what has come. */
@@ -25,13 +26,29 @@ export async function assertEachOrderCountsOnce(gateway, [program, ...args]) {
   );
 }
 
+/** The recovery that docs/guides/workers.md describes under "Process each event exactly once". */
+function rebuildRevenue(gateway) {
+  const totals = "DELETE FROM revenue; INSERT INTO revenue SELECT customer, sum(total) FROM orders GROUP BY customer;";
+  return bySql(gateway, {
+    sqlite: `BEGIN IMMEDIATE; ${totals}
+      UPDATE progress SET (position, epoch) = (SELECT head, epoch FROM streamld_stream WHERE name = 'orders');
+      COMMIT;`,
+    postgres: `BEGIN ISOLATION LEVEL REPEATABLE READ; ${totals}
+      UPDATE consumer_epoch SET epoch = (SELECT epoch FROM streamld.stream WHERE name = 'orders');
+      SELECT streamld.save_offset('orders', 'revenue', head) FROM streamld.stream WHERE name = 'orders';
+      COMMIT;`,
+  });
+}
+
 /** Continues after `assertEachOrderCountsOnce`, which has handled events 1 to 5. */
 export async function assertStopsAtGap(gateway, [program, ...args]) {
   const trim = (through) => call(gateway, "DELETE", `/streams/orders/events?through=${through}`);
-  const assertFails = async (message) => {
+  const assertFailsUntilRebuilt = async (message, total) => {
     const { code, stdout, stderr } = await run(program, args);
     assert.deepEqual([code, stdout], [1, ""], stderr);
     assert.match(stderr, message);
+    await rebuildRevenue(gateway);
+    assert.equal((await run(program, args)).stdout, `ada has paid ${total}\n`);
   };
 
   await trim(5);
@@ -39,13 +56,13 @@ export async function assertStopsAtGap(gateway, [program, ...args]) {
 
   await publishBatch(gateway, "orders", Array(3).fill({ customer: "ada", total: 100 }));
   await trim(8);
-  await assertFails(/gap: events 7 to 8 were deleted/);
+  await assertFailsUntilRebuilt(/gap: events 7 to 8 were deleted/, 160);
 
   await renewEpochs(gateway);
-  await assertFails(/gap: the stream was deleted or restored/);
+  await assertFailsUntilRebuilt(/gap: the stream was deleted or restored/, 200);
 
   await call(gateway, "DELETE", "/streams/orders");
-  await assertFails(/gap: the stream was deleted or restored/);
+  await assertFailsUntilRebuilt(/gap: the stream was deleted or restored/, 240);
 }
 
 /** outbox_django.py creates, changes, deletes and rolls back, and prints its table. */
