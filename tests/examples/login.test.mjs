@@ -2,7 +2,7 @@
 // builds: release
 // tools: chromium example
 //
-// Runs docs/guides/login.md with each kind of login, and uses its page in Chromium.
+// Runs docs/guides/login.md with a session and with an identity provider. tests/proxies/login.test.mjs covers the proxy.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -96,14 +96,5 @@ describe("the login guide", () => {
     assert.equal(await statusOf(guide, "orders.public/events"), 200);
     const explanation = await guide.shell(`curl '${site}/issue?sub=ann@example.org&orgs=acme' | ${serve.replace("serve", "token explain")}`);
     assert.match(explanation, /orders\.ann@example%2Eorg.*org\.acme\.\*/s);
-  });
-
-  it("takes the user from a proxy's header", async (t) => {
-    const guide = await openManualPage(t, path);
-    await guide.run({ until: "Sign tokens in your backend" });
-    await guide.start("gateway", namedBlock(path, "proxy"));
-    const alice = "-H 'X-Forwarded-User: alice' -H 'Origin: https://app.example'";
-    assert.equal(await statusOf(guide, "orders.alice/events", alice), 200);
-    assert.equal(await statusOf(guide, "orders.bob/events", alice), 403);
   });
 });
