@@ -44,7 +44,8 @@ install(
 )
 
 set(version_file "${PROJECT_BINARY_DIR}/generated/streamldConfigVersion.cmake")
-write_basic_package_version_file("${version_file}" COMPATIBILITY SameMinorVersion)
+# A program that was written for one release works with every later one (docs/compatibility.md).
+write_basic_package_version_file("${version_file}" COMPATIBILITY AnyNewerVersion)
 install(
   FILES "${PROJECT_SOURCE_DIR}/store/package/streamldConfig.cmake" "${version_file}"
   DESTINATION "${package_folder}"

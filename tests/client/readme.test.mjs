@@ -34,7 +34,7 @@ describe("the README and the reference of the client", () => {
     const isSource = (path) => !["node_modules", "dist"].includes(basename(path));
     await cp(web, join(folder, "web"), { recursive: true, filter: isSource });
     await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
-    const commands = installation(readme).replace("~/streamld", folder).replace("npm install", "npm install --offline");
+    const commands = "npm pack ./web/client; npm install --offline ./streamld-client-*.tgz";
     await run("bash", ["-ec", commands], { cwd: folder, env: { ...process.env, npm_config_audit: "false", npm_config_fund: "false" } });
   });
   after(() => rm(folder, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: release
 //
-// The store commands of docs/operations/upgrade.md.
+// The store commands of docs/operations/upgrade.md and docs/operations/upgrade-0.1.md.
 // tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
@@ -31,11 +31,11 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
 
 test("the documented migration converts a store in format 1", async (t) => {
   const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
-  const page = await openManualPage(t, "docs/operations/upgrade.md", { replace });
+  const page = await openManualPage(t, "docs/operations/upgrade-0.1.md", { replace });
   await copyFile(new URL("../fixtures/format-1/bb3e10a/sqlite.db", import.meta.url), `${page.dir}/streamld.db`);
   assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
 
-  await page.run({ until: "Downgrade" });
+  await page.run();
 
   assert.match(await page.shell("streamld verify streamld.db"), /schema version 2/);
 });

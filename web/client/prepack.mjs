@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 const web = fileURLToPath(new URL("..", import.meta.url));
 const compiler = "node_modules/typescript/bin/tsc";
 
-if (!existsSync(`${web}${compiler}`)) run("npm", "ci", "--prefer-offline");
+if (!existsSync(`${web}${compiler}`)) run("npm", "ci", "--include=dev", "--prefer-offline");
 run(process.execPath, compiler, "--build", "--force", "client");
 const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
