@@ -1,4 +1,4 @@
-# Tests every change. A tag such as v0.1.0 also publishes a release; see docs/development/releases.md.
+# Tests every change. The tag vVERSION also publishes a release; see docs/development/releases.md.
 name: CI
 
 on:
@@ -79,7 +79,7 @@ jobs:
         with:
           persist-credentials: false
       - run: tests/portability/serve_and_publish ./dev run
-      - run: ./dev test
+      - run: ./dev test --broad
 
   publish:
     if: github.ref_type == 'tag'

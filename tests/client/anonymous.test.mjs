@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // The client without a token, on a gateway with --anonymous-grant.
 

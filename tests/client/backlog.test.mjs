@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // A long backlog arrives as a range, and the subscriber cannot tell the difference.
 

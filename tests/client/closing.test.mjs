@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // What a client is told to do by the very functions that it calls, and that closing it ends everything.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Subscriptions to compacted streams, and trimmed snapshots.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 // load: light
 
 import assert from "node:assert/strict";

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // A publisher that does not stop, and connections that are cut at random all the while.
 

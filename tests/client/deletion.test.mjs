@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Streams that are deleted, as their readers see it, and the calls that delete and set rules.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Every way in which a subscription can be interrupted or end, and what its user is told.
 

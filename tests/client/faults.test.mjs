@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // What no gateway should send, and a client must not pass on: here its WebSocket brings it all the same.
 

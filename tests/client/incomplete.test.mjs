@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Reads, subscriptions and views are complete, or they say why they are not.
 

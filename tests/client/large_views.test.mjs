@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Lists and tables with more than a thousand entries. The tests supply the events, to control their times.
 

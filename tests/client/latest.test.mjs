@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // from: "latest" and tombstones: holes in the first part, none behind it, and a way back into either.
 

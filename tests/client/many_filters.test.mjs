@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Many filters of one stream share a few connections, and each reader still gets what the gateway would send it.
 

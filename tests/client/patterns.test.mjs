@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Subscriptions and pages by pattern: one position stands for all streams.
 

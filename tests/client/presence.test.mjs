@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Keys that expire, and streams that are closed as abandoned.
 

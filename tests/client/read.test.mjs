@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // client.read returns the newest events, also if they need several pages.
 

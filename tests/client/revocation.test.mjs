@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

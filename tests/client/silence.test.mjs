@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // A connection that is dead without a word: no reset, no end, nothing.
 

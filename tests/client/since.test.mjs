@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // An age is counted from the call, however long the way to the gateway takes, and by the gateway's clock.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // The size varies by a few dozen bytes with Node's zlib, so a test checks it instead of the build.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Who iterates slowly does not gather events without end: the subscription is given up, and taken up again from the log.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 // load: light
 //
 // A transfer that takes longer than the client's timeouts still completes.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Subscriptions, lists and collections report that a captured stream is stale.
 

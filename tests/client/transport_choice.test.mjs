@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 // load: light
 //
 // The client uses the best transport that delivers, and returns to a better one in the background.

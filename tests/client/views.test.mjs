@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release
+// builds: broad release
 //
 // Filters, conflation, and the tables and consumers of patterns.
 

@@ -67,7 +67,7 @@ report_results() {
 lint_text() {
     local status=0 script
     say "linting"
-    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts check_sql_revision; do
+    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts check_sql_revision check_version; do
         python3 "tests/lint/$script.py" || status=1
     done
     (cd web && npm run --silent check) || status=1
@@ -299,45 +299,55 @@ fingerprint() {
     } | sha256sum
 }
 
+# report_omissions <suite>
 report_omissions() {
     say "not run"
-    cat <<'END'
-The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
-examples, the packages, the simulation, crash, failover, fuzz and soak tests, the instruction counts, and a few slow
-integration tests. Its load tests use smaller counts. ./dev test --all runs everything.
-END
+    [[ $1 == broad ]] || echo "./dev test --broad adds the text lints, and most other end-to-end tests on SQLite."
+    echo "./dev test --all runs everything, including Postgres, a browser, proxies, the manual's examples and the sanitizers."
 }
 
-# test_quick [--again]
-test_quick() {
-    local quick=(-L build:quick --fixture-exclude-any postgres) before linter
-    setup_lint
+# test_on_sqlite [--broad] [--again]
+test_on_sqlite() {
+    local suite=quick may_skip=true option selection record before linter=
+    for option in "$@"; do
+        case $option in
+        --broad) suite=broad ;;
+        --again) may_skip=false ;;
+        *) fail "$option cannot be combined with $1; see ./dev help" ;;
+        esac
+    done
+    selection=(-L "build:$suite" --fixture-exclude-any postgres)
+    record=build/test.$suite.green
+    setup_build
     before=$(fingerprint)
-    if [[ $# == 0 && -n $before && -x build/release/streamld && $(head -n 1 build/test.green 2>/dev/null) == "$before" ]]; then
-        say "$(tail -n 1 build/test.green), and nothing has changed since; ./dev test --again runs it anyway"
-        report_omissions
+    if $may_skip && [[ -n $before && -x build/release/streamld && $(head -n 1 "$record" 2>/dev/null) == "$before" ]]; then
+        say "$(tail -n 1 "$record"), and nothing has changed since; add --again to run it anyway"
+        report_omissions "$suite"
         return
     fi
-    rm -f build/test.green
-    prepare_tests release "${quick[@]}" || exit 1
-    lint_text & # A rebuild after a small change leaves a processor free.
-    linter=$!
+    rm -f "$record"
+    prepare_tests release "${selection[@]}" || exit 1
+    if [[ $suite == broad ]]; then
+        setup_lint
+        lint_text & # A rebuild after a small change leaves a processor free.
+        linter=$!
+    fi
     stage "release: build" build_targets release &&
-        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}"
-    wait $linter || failures+=("the lints; ./dev format fixes faults in formatting, and ./dev lint shows the others")
+        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${selection[@]}"
+    [[ -z $linter ]] || wait "$linter" || failures+=("the lints; ./dev format fixes faults in formatting, and ./dev lint shows the others")
     report_results || exit 1
     if [[ -n $before && $(fingerprint) == "$before" ]]; then
-        printf '%s\n%s\n' "$before" "the quick suite passed on $(date '+%F at %T')" >build/test.green
+        printf '%s\n%s\n' "$before" "the $suite suite passed on $(date '+%F at %T')" >"$record"
     fi
-    say "the quick suite passed in $((SECONDS / 60)) min $((SECONDS % 60)) s"
-    report_omissions
+    say "the $suite suite passed in $((SECONDS / 60)) min $((SECONDS % 60)) s"
+    report_omissions "$suite"
 }
 
 command_test() {
     case ${1:-} in
     --all) test_all "${@:2}" ;;
     --help) usage | grep '^./dev test' ;;
-    --again | '') test_quick "$@" ;;
+    --again | --broad | '') test_on_sqlite "$@" ;;
     *) test_named "$@" ;;
     esac
 }

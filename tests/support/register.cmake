@@ -7,7 +7,7 @@
 #   target:NAME    a CMake target that the test runs
 
 set(valid_engines sqlite postgres)
-set(valid_builds quick release asan tsan)
+set(valid_builds quick broad release asan tsan)
 set(valid_load idle light normal long alone)
 set(valid_http2 yes)
 
@@ -47,7 +47,9 @@ function(streamld_test name)
   cmake_parse_arguments(PARSE_ARGV 1 test "" "LOAD;TIMEOUT" "COMMAND;TARGETS;BUILDS;ENGINES;TOOLS;ENVIRONMENT")
   if(test_ENGINES STREQUAL "postgres")
     list(PREPEND test_COMMAND "${postgres_server}" with) # This skips the test if there is no server.
-    list(REMOVE_ITEM test_BUILDS quick)
+    list(REMOVE_ITEM test_BUILDS quick broad)
+  elseif("quick" IN_LIST test_BUILDS)
+    list(APPEND test_BUILDS broad)
   endif()
   if(NOT test_LOAD)
     set(test_LOAD normal)
@@ -87,7 +89,7 @@ function(streamld_node_test path)
   streamld_read_declarations("${source}")
   if(NOT engines OR NOT builds MATCHES "asan|release")
     message(FATAL_ERROR "${source} must declare its engines, and builds that include asan or release:\n"
-                       "  // engines: sqlite postgres\n  // builds: quick asan"
+                       "  // engines: sqlite postgres\n  // builds: broad asan"
     )
   endif()
   set(has_both_engines OFF)

@@ -1,5 +1,5 @@
 // How much work a test does and how long it waits: less and longer in a sanitizer build, and with STREAMLD_SLOW=1,
-// which the quick suite sets.
+// which the quick and broad suites set.
 
 import { env } from "node:process";
 

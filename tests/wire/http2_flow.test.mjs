@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Flow control, fairness between streams, aborted responses and shutdown over HTTP/2.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // The limits of HTTP/2 and their metrics. A client on a gateway's Unix socket is a trusted proxy.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // A token may name the consumers whose saved offsets it uses. No way leads to another one's.
 

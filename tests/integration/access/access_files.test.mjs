@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // The operator's files: what a closed gateway needs to start, what it says of faulty ones, and what SIGHUP changes.
 

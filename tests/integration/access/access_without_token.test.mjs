@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Clients without a token: --anonymous-grant, and users whom a proxy names in --user-header.
 

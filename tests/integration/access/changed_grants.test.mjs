@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Requests that are waiting when a reload changes the grants, and limits that depend on a client's identity.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // An error's detail gives the specific cause, without revealing what the client may not know.
 

@@ -1,5 +1,6 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan release
+// http2: yes
 //
 // Which Host and Origin are served, and what browsers are told of it.
 

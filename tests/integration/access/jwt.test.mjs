@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // JSON Web Tokens: every form of key and algorithm, forgeries, and the claims that limit a token.

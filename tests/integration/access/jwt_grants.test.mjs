@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // load: idle
 //
 // Permissions from ordinary claims (--jwt-grant), and how the gateway explains a rejection.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan tsan
+// builds: broad asan tsan
 // load: idle
 //
 // JWT keys from --oidc-issuer and from a URL in --jwt-keys: rotation, outages, and providers that misbehave.

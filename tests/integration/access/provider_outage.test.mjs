@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // What clients see while a login provider fails, and when it revokes its last key.
 

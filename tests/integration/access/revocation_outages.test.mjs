@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // --revocations fails closed: a backlog never overtakes the entries, and a mirror without the entries admits no user.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Settings and entries of --revocations that cannot do what their author meant.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // No retention rule deletes the newest revocation of a key, whichever gateway applies it.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan tsan
+// builds: broad asan tsan
 // load: light
 // http2: yes
 //

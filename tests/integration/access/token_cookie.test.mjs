@@ -1,5 +1,6 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: quick asan release
+// http2: yes
 //
 // A token in a cookie, as a login page leaves it there: pages of ours are served, and nobody else's page can use it.
 

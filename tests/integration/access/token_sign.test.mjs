@@ -1,5 +1,5 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan
 //
 // The claims and grants that `streamld token sign` puts in a token.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld capture` keeps a hidden column hidden, whatever has happened to the table. No gateway runs.
 

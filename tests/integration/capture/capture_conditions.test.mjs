@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld capture --where` publishes only the rows that meet its conditions, until an explicit option widens them.
 

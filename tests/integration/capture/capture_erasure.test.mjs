@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // The events that `streamld capture --drop-history` or another process has deleted are in no later read or backup.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Retention does not delete a stream that the repair of a capture would restore.
 

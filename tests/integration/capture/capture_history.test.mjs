@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // What the earlier events of a capture reveal: the rows of other tenants, and columns that are hidden now.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // What a gateway repairs after a migration, and what it leaves stale. The cases run together, because each one waits

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A refused script from `streamld capture --print` changes nothing, even if its client continues after an error.
 

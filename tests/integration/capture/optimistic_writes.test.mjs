@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A collection's `write` option, which saves a change in a captured table instead of publishing it.
 

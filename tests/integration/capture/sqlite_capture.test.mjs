@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld capture` on SQLite: REPLACE, dynamic types, rebuilt tables and backups.
 

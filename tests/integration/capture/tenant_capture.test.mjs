@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld capture` with a template, which gives each tenant its own stream.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // A property test: whatever happens to a captured table, each tenant's reader gets that tenant's rows and no others.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // When the gateway rejects a command's request, the error names the command's own options, never curl's or HTTP parameters.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Output for people has no control characters from users, output for programs is exact, and a failed write is an error.
 

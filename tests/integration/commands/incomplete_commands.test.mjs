@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick release
+// builds: broad release
 //
 // The commands say why their output is incomplete, once for each reason, and are silent if it is complete.
 

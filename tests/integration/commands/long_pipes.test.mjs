@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld publish --lines` during a long job: a renewed token, an invalid byte, and a retry that comes too late.
 

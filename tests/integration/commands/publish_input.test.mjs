@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // What `streamld publish --ndjson` and `--envelope` do with the files and pipes that people give them.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

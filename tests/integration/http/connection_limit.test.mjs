@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // http2: yes
 //
 // A gateway that has as many connections as it may: whoever comes is told so, in a language it understands.

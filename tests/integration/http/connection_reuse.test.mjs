@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // An HTTP/1.1 connection serves further requests after a chunked response.
 

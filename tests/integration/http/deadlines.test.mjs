@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // load: idle
 //
 // What the contract promises in seconds of silence. It needs wall time, so the waits run beside each other.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // http2: yes
 //
 // What a client hears that has reached a limit, and what the operator sees of it.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // http2: yes
 //
 // Where the links lead that the gateway gives out, directly and from behind proxies.

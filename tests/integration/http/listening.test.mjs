@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Where the gateway listens besides a port: Unix sockets, and sockets that systemd hands over.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Query parameters: what is misspelt, doubled or contradictory is refused, not ignored.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // The gateway's TLS beside other sites, and under the system's OpenSSL configuration.
 

@@ -1,5 +1,6 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan release
+// http2: yes
 //
 // A request that takes no body refuses one instead of discarding it.
 

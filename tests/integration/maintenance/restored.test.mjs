@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // What readers hear once their store was put back to an earlier state: its numbers are given a second time, so every
 // stream has a new epoch, and nobody goes on behind his old place as if nothing were missing.

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A mirror of a mirror under load, each process killed at random. The pauses shape the load, and wait for nothing.
 // STREAMLD_MIRROR_SECONDS=300 is the long form.

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // What a mirror tells load balancers and readers while it has not caught up.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // During --drain-delay, publishers move to another gateway, and subscribers stay.
 

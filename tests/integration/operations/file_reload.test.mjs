@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan tsan
+// builds: broad asan tsan
 // load: light
 //
 // Certificates and public JWT keys are reloaded when their files change, and doubtful certificates are reported.

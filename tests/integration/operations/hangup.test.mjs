@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // SIGHUP, by which the operator has settings and credentials reloaded.
 

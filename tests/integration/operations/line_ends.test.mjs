@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // An operator's files are read with any line ends. A comment must never swallow the lines after it.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan tsan
+// builds: broad asan tsan
 // tools: strace
 // load: light
 //

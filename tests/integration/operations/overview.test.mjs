@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // GET /overview: event rates, the busiest streams, and the consumers with the most lag.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // http2: yes
 //
 // The log names the cause of every refusal. Each request has a marker wherever the log could repeat private text.

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // GET /streamld/status, and the same problems in the metrics and in `streamld doctor`.
 

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Sizes and durations have the same syntax in settings, retention rules and command options.
 

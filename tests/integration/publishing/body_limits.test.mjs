@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // How large a body may be, in each way that HTTP and WebSocket can send one.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Whoever names the head that he has seen changes nothing once there is another one.
 

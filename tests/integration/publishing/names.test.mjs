@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // What can be the name of a stream, a consumer or a key, and that every door judges alike.
 

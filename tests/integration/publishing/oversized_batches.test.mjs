@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A body with far too many elements is refused before the gateway allocates memory for each of them.
 

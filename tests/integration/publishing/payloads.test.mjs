@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // What is JSON comes back byte for byte; what is not is refused by every door.
 

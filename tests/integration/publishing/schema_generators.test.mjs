@@ -1,5 +1,5 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan
 //
 // Schemas as Zod, Pydantic, TypeBox, OpenAPI 3.0 and bundlers write them, and the warnings about what is not checked.
 

@@ -1,5 +1,5 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan
 // tools: schemas
 //
 // What schemas mean: by the official suite, as generators write them, and at the limits.

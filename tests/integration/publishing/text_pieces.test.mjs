@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Text that is published piece by piece reaches readers of format=payload as the same text.
 

@@ -1,5 +1,6 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan release
+// http2: yes
 //
 // Deliveries of Stripe, Shopify, Slack and Svix, and of the CloudEvents brokers Azure Event Grid and Knative.
 

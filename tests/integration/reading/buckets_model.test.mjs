@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Compares buckets with a plain computation, for seeded events and queries. STREAMLD_SEED chooses another seed.
 

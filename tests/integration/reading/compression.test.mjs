@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // gzip for pages and NDJSON ranges.
 

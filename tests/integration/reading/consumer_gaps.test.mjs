@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A consumer's status and the commands read, tail and consumers report events that were trimmed before they were handled.
 

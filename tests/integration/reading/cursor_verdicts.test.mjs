@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // One table of positions, driven over every transport. A position gets the same verdict and the same GapSignal on each,

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // The exact reasons of an incomplete read at the edges of each start option, and how they travel.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // The gateway skips most of a bulk load when it reads the journal for all subscribers. Each of them still gets exactly its events.
 

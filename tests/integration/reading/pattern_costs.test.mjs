@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // A publish does not make the gateway read the journal for patterns that do not match its stream.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // The cost of a pattern follows what its readers may read, and does not grow with the number of shards.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A pattern read with `key` skips other events in the store. It must return what a filter over the full read returns.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // With format=messages, the pages of a pattern contain what a WebSocket delivers.
 

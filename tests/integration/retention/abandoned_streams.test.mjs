@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // The retention field closeAfter, leases, and the reason that readers get.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A gateway stops serving events from its caches after another process has trimmed them. The caches expire in real time.
 

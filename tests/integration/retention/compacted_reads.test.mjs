@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Reading compacted streams and trimmed snapshots over every transport.
 

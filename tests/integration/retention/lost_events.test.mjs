@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // What a reader is told on each transport when its stream was deleted, expired, made again or trimmed by a rule.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // `streamld retention --dry-run` changes nothing, and predicts exactly what the same command then deletes.
 

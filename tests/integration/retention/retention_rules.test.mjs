@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // How rules are set, shown and refused: by requests, by the command and in the configuration.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A `*` in the stream name or prefix of a retention rule or a schema.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Trimming removes the oldest events, and says whom it hits.
 

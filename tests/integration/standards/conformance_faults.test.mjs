@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Every check of the conformance kit can fail, by what arrives: a timeout would be an "error".
 

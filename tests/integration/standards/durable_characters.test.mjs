@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // A Durable Streams text stream whose appends end within a UTF-8 character.
 

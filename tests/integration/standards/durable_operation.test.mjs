@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Durable Streams under the gateway's settings: tokens, origins, limits, metrics, restarts, a second gateway.
 

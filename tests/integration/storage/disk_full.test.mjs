@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // A full disk: publishing says so and recovers by itself, reading goes on, and nothing acknowledged is lost. The store lies
 // on a small file system of its own, in a mount namespace that ends with the gateway.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release asan
+// builds: broad release asan
 //
 // kill -9 of the gateway and of another program that publishes by SQL, while a third one copies the log back again and
 // again: the file is whole each time, and holds what either was told.

@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // A SQLite file that also belongs to an application, with its own connections, functions, collations and triggers.
 

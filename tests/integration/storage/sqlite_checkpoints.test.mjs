@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 // tools: strace
 //
 // A program with `synchronous = OFF` copies the -wal into the database without a sync. The gateway's system calls show that it

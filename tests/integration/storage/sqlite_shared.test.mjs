@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release asan
+// builds: broad release asan
 //
 // What other programs may do with the file while the gateway publishes into it.
 

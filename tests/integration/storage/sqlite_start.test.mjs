@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // What a gateway says at its start about a file that it cannot serve well.
 

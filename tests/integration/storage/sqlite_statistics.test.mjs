@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // Query plans in a file that an application has analyzed. The statements are read from the sources and the views from the
 // schema, so new ones are covered, too. The application is a connection of a recent SQLite with STAT4.

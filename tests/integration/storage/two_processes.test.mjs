@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick release asan tsan
+// builds: broad release asan tsan
 //
 // Two gateways and a plain SQL publisher on one file: no error, no hole, and each sees what the others publish.
 

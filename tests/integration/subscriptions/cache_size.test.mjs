@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // --cache-size bounds the memory for the newest events, and does not affect what subscribers receive.
 

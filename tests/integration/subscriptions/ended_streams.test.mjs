@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // A stream that is closed: whoever reads it, and however, has its last event and then its end.

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan tsan
+// builds: broad asan tsan
 //
 // The promise above all: whoever reads, however often it stalls and comes back, holds exactly 1..N in order.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Whoever hears that it is connected misses nothing that is published from then on, on every transport.
 

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // tools: iproute
 //
 // Readers that stop reading: they cost a bounded amount of memory, disturb no one, and hold every event in the end.

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // Event streams in the forms that libraries, pages and shells can read, and how their end is told from a cut.

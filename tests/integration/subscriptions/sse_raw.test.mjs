@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // format=raw: messages arrive as they were published, and only a complete stream ends its response normally.
 

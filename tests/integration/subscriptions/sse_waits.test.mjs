@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // Event streams in silence, across cuts and across a restart. Heartbeats and a client's return take wall time, so they run side by side.

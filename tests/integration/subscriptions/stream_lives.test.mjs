@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Streams are published to, closed, deleted and made again at random, while readers come and go on two gateways. Each reader's account agrees
 // with what was stored, or has a signal for each difference. STREAMLD_FULL_SIZE=1 is the long run; STREAMLD_SEED repeats the choices.

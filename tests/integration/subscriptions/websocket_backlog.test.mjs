@@ -1,5 +1,5 @@
 // engines: sqlite
-// builds: quick asan
+// builds: broad asan
 //
 // A WebSocket whose subscription keeps its outbox full. websocket.test.mjs tests the limit for a client that reads nothing.
 

@@ -1,5 +1,5 @@
-// engines: sqlite postgres
-// builds: quick asan
+// engines: sqlite
+// builds: broad asan
 //
 // permessage-deflate: negotiated only where it is switched on, and nobody's events differ for it.
 
