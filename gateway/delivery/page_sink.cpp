@@ -30,8 +30,8 @@ pattern_page_sink::items(const feed_block_ptr& block, std::size_t from, std::siz
     for (std::size_t i = from; i < to; ++i) {
         const feed_item& item = block->items()[i];
         const bool is_gap = item.kind == item_kind::trimmed || item.kind == item_kind::deleted;
-        is_full_ |= is_gap && streams_.contains(item.stream);
-        if (is_full_) return i;
+        has_refused_item_ |= is_full_ || (is_gap && streams_.contains(item.stream));
+        if (has_refused_item_) return i;
         streams_.insert(item.stream);
         omitted_.add(item.omitted);
         list& into = is_one_list_ || item.kind == item_kind::event ? events_ : signals_;

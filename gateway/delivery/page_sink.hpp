@@ -68,7 +68,8 @@ public:
         : limit_(limit), bytes_max_(bytes_max), has_messages_(format.how == framing::websocket),
           is_one_list_(has_messages_ || format.is_cloud_event()) {}
 
-    [[nodiscard]] bool wants_more() const noexcept override { return !is_full_; }
+    /// A full page still looks for the next item, because without one it has caught up.
+    [[nodiscard]] bool wants_more() const noexcept override { return !has_refused_item_; }
 
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
 
@@ -104,6 +105,7 @@ private:
     bool has_messages_;
     bool is_one_list_;
     bool is_full_ = false;
+    bool has_refused_item_ = false;
     bool has_late_gap_ = false;
     store::omissions omitted_; // The causes of the page's `trimmed` gaps.
     std::optional<read_signal> gap_;

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 //
 // Start options, filters, conflation and consumers of patterns.
 
@@ -30,6 +30,25 @@ describe("views of a pattern", () => {
       headers: { "content-type": "application/x-ndjson; profile=envelope" },
       body: Array.from({ length: count }, (_, n) => `{"key":"k${n}","payload":${n}}\n`).join(""),
     });
+
+  test("a full page has caught up exactly if no further event matches", async () => {
+    await writeRows("full.a", 3);
+    await writeRows("full.b", 2);
+    await writeRows("unrelated", 1);
+    await writeRows("long.a", 2000);
+    const lastPages = ["limit=5", "last=3", "from=latest&limit=5", "after=0&limit=5&wait=30", "limit=5&format=messages", "key=k0&limit=2"];
+    const expected = [
+      ...lastPages.map((query) => [`match=full.*&${query}`, true]),
+      ["match=long.*&where==7&limit=1", true],
+      ["match=full.*&limit=4", false],
+      ["match=long.*&limit=512", false],
+    ];
+
+    for (const [query, caughtUp] of expected) {
+      const { json, headers } = await call(gateway, "GET", `/events?${query}`, { headers: { accept: "application/json" } });
+      assert.deepEqual([json.caughtUp, /rel="next"/.test(headers.link)], [caughtUp, !caughtUp], query);
+    }
+  });
 
   test("a table is the state at its start, and resumes exactly during its load on every transport", async () => {
     await writeKeys(gateway, "t.ü", "aba-");
