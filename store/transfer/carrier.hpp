@@ -50,6 +50,7 @@ enum class export_table {
     rules,
     pattern_consumers, // name, position
     schemas,           // is_prefix, schema, is_enforced
+    safeguards,        // Column 0 is a key of safeguards.hpp. The rows have no order.
 };
 
 /// Reads a row of export_table::streams. A stream without an epoch does not exist.

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <iosfwd>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -20,6 +21,7 @@ struct export_header {
     std::uint64_t events = 0;
     std::int64_t version = 1;
     journal_origins origins; // The journals that the export reproduces completely.
+    std::set<std::string> safeguards;
 };
 
 struct exported_stream {

@@ -1,5 +1,6 @@
 #include "store/common/json_text.hpp"
 #include "store/transfer/export_file.hpp"
+#include "store/transfer/safeguards.hpp"
 
 #include <boost/json/parse.hpp>
 
@@ -64,6 +65,17 @@ public:
         const json::value* const found = object_.if_contains(name);
         if (found == nullptr || !found->is_string()) refuse_member(name);
         return {found->get_string().begin(), found->get_string().end()};
+    }
+
+    [[nodiscard]] std::set<std::string> texts(const char* name) const {
+        const json::array* const list = object_.at(name).if_array();
+        if (list == nullptr) refuse_member(name);
+        std::set<std::string> found;
+        for (const json::value& item : *list) {
+            if (!item.is_string()) refuse_member(name);
+            found.emplace(item.get_string());
+        }
+        return found;
     }
 
     [[nodiscard]] std::int64_t number(const char* name) const {
@@ -191,6 +203,10 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     if (first.has("origins")) header_.origins = parse_origins(first.text("origins"));
     for (const journal_origin& origin : header_.origins)
         if (!is_epoch(origin.epoch) || origin.through < 0) refuse("has no valid \"origins\"");
+    if (first.has("safeguards")) header_.safeguards = first.texts("safeguards");
+    for (const std::string& key : header_.safeguards)
+        if (!is_safeguard(key) || !is_plain_utf8(key))
+            refuse("has a safeguard that this version does not support; use a newer streamld");
 }
 
 export_record export_reader::next() {

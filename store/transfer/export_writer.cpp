@@ -37,6 +37,8 @@ export_writer::export_writer(std::ostream& to, const export_header& header) : to
             ",\"events\":" + std::to_string(header.events);
     if (!header.origins.empty())
         line_ += ",\"origins\":" + quoted_json(format_origins(header.origins));
+    const boost::json::array safeguards(header.safeguards.begin(), header.safeguards.end());
+    if (!safeguards.empty()) line_ += ",\"safeguards\":" + boost::json::serialize(safeguards);
     line_ += "}";
     write_line();
 }

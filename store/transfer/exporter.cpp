@@ -4,6 +4,7 @@
 #include "store/moving.hpp"
 #include "store/transfer/carrier.hpp"
 #include "store/transfer/export_file.hpp"
+#include "store/transfer/safeguards.hpp"
 
 namespace streamld::store {
 
@@ -87,6 +88,8 @@ export_header make_header(carrier& from, const std::string& prefix) {
         if (!rows->flag(3)) require_version(2);
     // A pattern could match streams that a partial export lacks, so its positions must get a gap.
     if (prefix.empty()) header.origins = exported_origins(from.journal());
+    for (const auto rows = from.scan(export_table::safeguards, ""); rows->next();)
+        if (covers_prefix(rows->bytes(0), prefix)) header.safeguards.insert(rows->text(0));
     return header;
 }
 

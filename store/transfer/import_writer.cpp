@@ -13,9 +13,9 @@ constexpr std::size_t import_step_overhead_bytes = 512;
 
 } // namespace
 
-import_writer::import_writer(carrier& to, journal_origins origins)
-    : to_(to), origins_(std::move(origins)), journal_(to.journal()),
-      committed_head_(journal_.head) {
+import_writer::import_writer(carrier& to, const export_header& header)
+    : to_(to), origins_(header.origins), journal_(to.journal()), committed_head_(journal_.head),
+      unwritten_safeguards_(header.safeguards) {
     // In the second case, the target is an earlier state of the source.
     keeps_positions_ = journal_.head == 0 || has_position(origins_, journal_.epoch, journal_.head);
     for (const journal_origin& origin : origins_of(journal_))
@@ -119,6 +119,9 @@ void import_writer::add_entry(
 
 void import_writer::write_batch() {
     if (!std::exchange(is_in_transaction_, true)) to_.begin();
+    // The safeguards commit with the first events, because the target may already have rules.
+    for (const std::string& key : std::exchange(unwritten_safeguards_, {}))
+        to_.write_note(key, "1");
     to_.write(std::exchange(batch_, {}));
     piece_indexes_.clear();
     batch_bytes_ = 0;

@@ -11,7 +11,7 @@ namespace streamld::store {
 
 class import_writer {
 public:
-    import_writer(carrier& to, journal_origins origins);
+    import_writer(carrier& to, const export_header& header);
 
     void apply(const import_step& step);
 
@@ -35,6 +35,7 @@ private:
     std::int64_t committed_head_;
     bool keeps_positions_ = false; // The target's journal is a prefix of the source's.
     bool is_in_transaction_ = false;
+    std::set<std::string> unwritten_safeguards_;
     std::vector<journal_entry> entries_; // Of the current transaction.
     transfer_batch batch_;
     std::map<std::string, std::size_t, std::less<>> piece_indexes_; // By the line of the stream.

@@ -48,7 +48,7 @@ void require_same_history(const stream_info& stream, const stream_bounds& target
 class importer {
 public:
     importer(export_reader& from, carrier& to, const job_watch& watch)
-        : reader_(from), to_(to), watch_(watch), writer_(to, from.header().origins) {}
+        : reader_(from), to_(to), watch_(watch), writer_(to, from.header()) {}
 
     move_report run() {
         for (bool is_end = false; !is_end;) {

@@ -4,15 +4,15 @@
 // A program that was written against the TypeScript types of an earlier commit still compiles.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const commits = ["98071e8", "eeaf5099", "22965a4e"];
+const commits = ["98071e8", "eeaf5099", "22965a4e", "cd9e696c"];
 const now = path("../../web/client/dist/");
-const entries = ["index", "store", "collection", "react"];
+const modules = ["index", "store", "collection", "react", "chart/index"];
 const options = { strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };
 
 /** `texts` replaces the contents of files. */
@@ -25,6 +25,7 @@ function compile(roots, texts = {}) {
 /** A program can both construct and consume a type, so each must be assignable in both directions. */
 function assignments(commit) {
   const before = path(`../fixtures/client-types/${commit}/`);
+  const entries = modules.filter((entry) => existsSync(`${before}${entry}.d.ts`));
   const program = compile(entries.map((entry) => `${before}${entry}.d.ts`));
   const checker = program.getTypeChecker();
   return entries.flatMap((entry) => {

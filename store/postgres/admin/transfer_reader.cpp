@@ -80,14 +80,18 @@ constexpr auto table_definitions = std::to_array<table_definition>({
      "schema_rule.name",
      "name, is_prefix, schema, is_enforced FROM streamld.schema_rule"},
     {"schemas", "", "'' AS name, false AS is_prefix WHERE false"},
+    {"filtered_captures", "capture_condition.stream", "stream FROM streamld.capture_condition"},
+    {"filtered_captures", "", "'' AS stream WHERE false"},
 });
 
+// The captures of version 0.1.0 do not let a gateway's role read their conditions.
 constexpr const char* list_store_columns = R"(
 SELECT (SELECT value FROM streamld.meta WHERE key = 'schema_version'),
     string_agg(' ' || c.relname || '.' || a.attname || ' ', '')
 FROM pg_class AS c
 JOIN pg_attribute AS a ON a.attrelid = c.oid
-WHERE c.relnamespace = to_regnamespace('streamld') AND c.relkind = 'r')";
+WHERE c.relnamespace = to_regnamespace('streamld') AND c.relkind = 'r'
+    AND (c.relname <> 'capture_condition' OR has_table_privilege(c.oid, 'SELECT')))";
 
 // True if the event e, which is above the floor of its stream h, is kept or untrimmed.
 constexpr const char* is_visible_event = R"(
@@ -109,12 +113,12 @@ SELECT
 FROM streamld.meta
 WHERE key IN ('journal_epoch', 'epochs_renewed'))";
 
-/// An empty list of columns selects format 2.
+/// An empty list of columns selects format 2 without captures.
 std::string with_tables(std::string_view columns) {
     std::string sql = "WITH ";
     std::string_view previous;
     for (const auto& [name, column, select] : table_definitions) {
-        const bool fits = columns.empty() || column.empty() ||
+        const bool fits = (columns.empty() && !column.starts_with("capture")) || column.empty() ||
                           columns.find(' ' + std::string(column) + ' ') != std::string_view::npos;
         if (!fits || std::exchange(previous, name) == name) continue;
         sql.append(name).append(" AS NOT MATERIALIZED (SELECT ").append(select).append("),");
@@ -188,6 +192,15 @@ WHERE $1 = '' OR starts_with(d.name, $1)
 ORDER BY d.name)";
     case export_table::rules:
         return "SELECT * FROM rules WHERE starts_with(name, $1) ORDER BY is_prefix, name";
+    case export_table::safeguards:
+        return R"(
+SELECT key
+FROM (
+    SELECT key FROM streamld.meta WHERE key ~ '^(protected_stream|filtered_capture):'
+    UNION ALL
+    SELECT 'filtered_capture:' || stream FROM filtered_captures
+) AS safeguards
+WHERE starts_with(key, $1))";
     case export_table::schemas:
         break;
     }

@@ -1,5 +1,5 @@
 // engines: sqlite postgres
-// builds: quick asan
+// builds: broad asan
 // load: light
 //
 // The stores, exports, printed scripts and documented SQL of earlier commits keep working. See tests/fixtures/format-2/.
@@ -15,6 +15,7 @@ import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { ready, startMirror } from "../../support/mirrors.mjs";
 import { forThisVersion, freshDatabase, psqlOk, usesPostgres } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
+import { afterRound } from "../../support/retention.mjs";
 import { asUser, loginArgs, statusOf } from "../../support/revocations.mjs";
 import { command, exportOf, table } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
@@ -73,6 +74,9 @@ async function assertRows(gateway, expected) {
   await until(matches, "the rows").catch((error) => assert.fail(`${error.message}: ${JSON.stringify(actual)}`));
 }
 
+// Every row with this title fails a condition. An export also has the events that were later replaced.
+const assertNothingLeaked = async ({ store }) => assert.doesNotMatch(await exportOf(store), /withheld/);
+
 /** Runs the scenario in a new store and in the commit's own store. Both have the tables that its printed scripts need. */
 function testScripts(commit, scenario) {
   for (const isNew of [true, false]) {
@@ -81,7 +85,7 @@ function testScripts(commit, scenario) {
       const { sql, capture } = captureTools(gateway);
       const runScript = (name, printedBy = commit) =>
         sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readFixture(printedBy, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
-      if (isNew) await sql(readFixture(commit, "tables.sql"));
+      if (isNew) await sql(readFixture(commit === "cd9e696c" ? "22965a4e" : commit, "tables.sql"));
 
       await scenario({ gateway, sql, capture, runScript });
       await gateway.stop();
@@ -89,11 +93,15 @@ function testScripts(commit, scenario) {
   }
 }
 
+// The exports of version 0.1.0 have no safeguards, and therefore another first checksum.
+const withoutSafeguards = (text) => text.replace(/,"safeguards":\[.*\]/, "").replace(/^\{"sha256".*\n/m, "");
+
 // `stream` is an open stream in the commit's store.
 const releases = [
   { commit: "98071e8", stream: "shop.orders" },
   { commit: "eeaf5099", stream: "shop.orders" },
   { commit: "22965a4e", stream: "room" },
+  { commit: "cd9e696c", stream: "room" },
 ];
 
 for (const { commit, stream } of releases) {
@@ -124,9 +132,9 @@ for (const { commit, stream } of releases) {
       const store = await oldStore(t, commit);
       const recorded = readFixture(commit, `${engine}.export`);
 
-      assert.equal(await exportOf(store), recorded);
+      assert.equal(withoutSafeguards(await exportOf(store)), withoutSafeguards(recorded));
       await command(["migrate", store]);
-      assert.equal(await exportOf(store), recorded);
+      assert.equal(withoutSafeguards(await exportOf(store)), withoutSafeguards(recorded));
 
       const gateway = await startGateway(t, { store });
       const { head } = await streamInfo(gateway, stream);
@@ -241,8 +249,6 @@ describe("features of commit eeaf5099", () => {
 describe("features of commit 22965a4e", () => {
   const commit = "22965a4e";
   const publicRows = ["1:one", "3:three"];
-  // Every row with this title fails a condition. An export also has the events that were later replaced.
-  const assertNothingLeaked = async ({ store }) => assert.doesNotMatch(await exportOf(store), /withheld/);
 
   test("its captures keep their conditions when a gateway repairs them and the application writes", async (t) => {
     const gateway = await startGateway(t, { store: await oldStore(t, commit) });
@@ -352,5 +358,66 @@ describe("features of commit 22965a4e", () => {
     assert.equal(await statusOf(mirror, asUser("blocked")), 401);
     assert.equal(await statusOf(mirror, asUser("other")), 200);
     await mirror.stop();
+  });
+});
+
+describe("features of commit cd9e696c", () => {
+  const commit = "cd9e696c";
+
+  test("its consumers get the signals of archived deletions, and a new reader gets none", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+
+    for (const [start, deletions] of Object.entries({ "consumer=early": 71, "consumer=middle": 5, "after=0": 0 })) {
+      const { json } = await call(gateway, "GET", `/events?match=job.*&limit=1000&${start}`, { headers: { accept: "application/json" } });
+      assert.deepEqual([json.signals.length, json.caughtUp], [deletions, true], start);
+    }
+    await gateway.stop();
+  });
+
+  test("its queued changes arrive, and its revocations outlast their rule", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+
+    await captureTools(gateway).sql("INSERT INTO note VALUES (4, 'withheld', true), (5, 'five', false)");
+    await until(async () => (await streamInfo(gateway, "due.rule")).closed, "the overdue rule");
+    await afterRound(gateway);
+
+    await assertRows(gateway, { "issue.east": ["6:six"], notes: ["1:one", "3:three", "5:five"] });
+    assert.deepEqual(await table(gateway, "revoked"), { blocked: {}, former: {} });
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  test("an export of its store has the safeguards of the exported streams", async (t) => {
+    const store = await oldStore(t, commit);
+    const safeguards = async (...options) => JSON.parse((await exportOf(store, ...options)).split("\n")[0]).safeguards;
+
+    assert.deepEqual(await safeguards(), [
+      "filtered_capture:issue.{project}",
+      "filtered_capture:notes",
+      "filtered_capture:offers",
+      "protected_stream:revoked",
+    ]);
+    assert.deepEqual(await safeguards("--stream", "issue.north"), ["filtered_capture:issue.{project}"]);
+    assert.equal(await safeguards("--stream", "job."), undefined);
+  });
+
+  testScripts(commit, async ({ gateway, sql, capture, runScript }) => {
+    await sql("CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT, title TEXT)");
+    await capture("recent", "--stream", "recent.{tenant}", "--columns", "id", "--where", "title=null");
+
+    await call(gateway, "DELETE", "/retention?prefix=issue."); // Its own store has a rule that would expire these streams.
+    await runScript("issues", "22965a4e");
+    await runScript("issues");
+    await sql(readFixture(commit, `scripts/${engine}-offers.sql`)); // It needs no transaction.
+    await sql(`INSERT INTO issue (id, project, title, is_private) VALUES (10, 'west', 'ten', false), (11, 'west', 'withheld', true);
+      INSERT INTO recent VALUES (1, 'a', NULL), (2, 'a', 'withheld')`);
+    await assertRows(gateway, { "issue.west": ["10:ten"], offers: ["tea:Tea"], "recent.a": ["1"] });
+
+    await capture("issue", "--where", "is_private=false", "--where", "title=ten");
+    await assert.rejects(runScript("issues"), /conditions/);
+    await runScript("issues-remove");
+    await sql("DELETE FROM issue; ALTER TABLE issue DROP title; INSERT INTO recent VALUES (3, 'a', NULL)");
+    await assertRows(gateway, { "recent.a": ["1", "3"], "issue.west": ["10:ten"] });
+    await assertNothingLeaked(gateway);
   });
 });
