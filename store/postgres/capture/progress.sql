@@ -110,6 +110,20 @@ AS $$
     ) AS entry
 $$;
 
+-- Returns the first entry of each stream, without using the list.
+CREATE OR REPLACE FUNCTION streamld.capture_first_entries()
+RETURNS TABLE (stream text, serial numeric)
+LANGUAGE sql STABLE
+AS $$
+    WITH RECURSIVE first AS (
+        (SELECT stream, serial FROM streamld.capture_queue ORDER BY stream, serial LIMIT 1)
+        UNION ALL
+        SELECT q.*
+        FROM first
+        CROSS JOIN LATERAL (SELECT stream, serial FROM streamld.capture_queue WHERE stream > first.stream ORDER BY stream, serial LIMIT 1) AS q)
+    TABLE first
+$$;
+
 -- Saves a result of capture_queued() without the entries that have been removed since, or rebuilds the list. It never
 -- waits, because an older list is correct too. Each step of the relay rewrites the list, so its length is limited.
 CREATE OR REPLACE FUNCTION streamld.capture_save_progress(p_firsts jsonb, p_snapshot pg_snapshot, p_is_unsaved boolean)
@@ -127,15 +141,9 @@ BEGIN
         FROM jsonb_each(p_firsts) AS f (name, first)
         CROSS JOIN LATERAL (SELECT serial FROM streamld.capture_queue WHERE stream = name AND serial >= first::numeric ORDER BY serial LIMIT 1) AS q;
     ELSIF p_is_unsaved THEN
-        WITH RECURSIVE first AS (
-            (SELECT stream, serial FROM streamld.capture_queue ORDER BY stream, serial LIMIT 1)
-            UNION ALL
-            SELECT q.*
-            FROM first
-            CROSS JOIN LATERAL (SELECT stream, serial FROM streamld.capture_queue WHERE stream > first.stream ORDER BY stream, serial LIMIT 1) AS q)
         SELECT count(*), coalesce(jsonb_object_agg(stream, serial), '{}'), pg_current_snapshot()
         INTO streams, remaining, p_snapshot
-        FROM (TABLE first LIMIT streams_max + 1) AS listed;
+        FROM (SELECT * FROM streamld.capture_first_entries() LIMIT streams_max + 1) AS listed;
     END IF;
 
     -- No capture has an empty name, so this lock is free for the table. Rebuilding takes at most a tenth of the time.
@@ -149,5 +157,36 @@ BEGIN
             written = pg_current_xact_id(), queue = pg_relation_filenode('streamld.capture_queue')
         WHERE ctid = (SELECT ctid FROM streamld.capture_progress ORDER BY step DESC LIMIT 1);
     END IF;
+END
+$$;
+
+-- Finds the entries that another server has written, which logical replication or a restore of data can bring. The list
+-- can miss their transaction IDs, so the first entry of each such stream gets a local one. Their serials do not order them
+-- among the local changes either, so the capture needs a repair. This passes the deleted entries, and gateways call it rarely.
+CREATE OR REPLACE FUNCTION streamld.capture_check_queue()
+RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $$
+DECLARE
+    entry record;
+BEGIN
+    FOR entry IN
+        SELECT s.capture, f.stream, f.serial
+        FROM streamld.capture_queued() AS queued
+        CROSS JOIN streamld.capture_first_entries() AS f
+        JOIN streamld.capture_scope AS s ON f.stream >= s.low AND f.stream < s.high
+        WHERE (f.serial >= streamld.capture_first_serial(queued.firsts, f.stream)) IS NOT TRUE
+            OR (SELECT max(serial) FROM streamld.capture_queue WHERE stream = f.stream) > (SELECT streamld.capture_serial())
+        ORDER BY s.capture
+    LOOP
+        PERFORM streamld.capture_lock(entry.capture);
+        IF to_regclass('streamld.capture_queue_written') IS NOT NULL THEN
+            UPDATE streamld.capture_queue SET written = DEFAULT WHERE stream = entry.stream COLLATE "C" AND serial = entry.serial;
+        END IF;
+        INSERT INTO streamld.capture_stale (stream, problem)
+        SELECT entry.capture, 'changes-missed'
+        EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing;
+    END LOOP;
 END
 $$;

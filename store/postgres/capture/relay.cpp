@@ -28,6 +28,8 @@ constexpr std::chrono::seconds relay_timeout{30};
 // The stamp does not cover everything, such as the attributes of roles.
 constexpr std::chrono::minutes status_age_max{1};
 constexpr std::size_t grown_streams_max = 10'000;
+constexpr std::chrono::seconds queue_check_interval_min{30};
+constexpr std::chrono::minutes queue_check_interval_max{5};
 
 /// Returns the serial of the stream's newest queued change up to `through`, or an empty string.
 boost::asio::awaitable<std::string>
@@ -146,6 +148,7 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     std::string stamp;
     if (generation_ == capture_generation::current) {
         if (may_write) co_await check_grown_streams(db);
+        if (may_write && objects.boolean(0, 2)) co_await check_queue(db);
         until = clock::now() + relay_inspection_timeout;
         query read_stamp("SELECT streamld.capture_stamp()");
         read_stamp.allow_prepare();
@@ -214,6 +217,30 @@ boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) 
         note_unknown_growth();
         throw;
     }
+}
+
+/// See capture_check_queue(). An old snapshot makes it slow, so the interval follows its duration.
+boost::asio::awaitable<void> capture_relay::check_queue(connection& db) {
+    const auto started = clock::now();
+    if (started < next_queue_check_) co_return;
+    const auto until = started + relay_timeout;
+    std::vector<query> pipeline = begin_patiently(until);
+    pipeline.emplace_back("SELECT streamld.capture_check_queue()");
+    pipeline.emplace_back(queries::commit);
+    const auto schedule_next = [&] {
+        next_queue_check_ =
+            started +
+            std::clamp<clock::duration>(
+                100 * (clock::now() - started), queue_check_interval_min, queue_check_interval_max
+            );
+    };
+    try {
+        co_await db.exchange(std::move(pipeline), until);
+    } catch (const error&) {
+        schedule_next();
+        throw;
+    }
+    schedule_next();
 }
 
 /// Returns true if the capture may have more queued changes.

@@ -44,6 +44,7 @@ private:
     boost::asio::awaitable<std::chrono::milliseconds> take_step();
     boost::asio::awaitable<void> inspect(connection& db, deadline_t until);
     boost::asio::awaitable<void> check_grown_streams(connection& db);
+    boost::asio::awaitable<void> check_queue(connection& db);
     boost::asio::awaitable<bool> drain(connection& db, std::string stream);
     void log_fault(const postgres_fault& fault);
 
@@ -55,6 +56,7 @@ private:
     const bool is_read_only_;
     const std::chrono::milliseconds inspection_interval_;
     deadline_t next_inspection_{};
+    deadline_t next_queue_check_{};
     deadline_t next_fault_log_{};
     std::map<std::string, std::string> cursors_; // For each capture, the last stream visited.
     capture_generation generation_ = capture_generation::none;

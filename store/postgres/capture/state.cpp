@@ -10,10 +10,11 @@ const char* const find_capture_generation = R"(
             WHEN to_regclass('streamld.capture_problems') IS NOT NULL THEN 1
             ELSE 0
         END::bigint,
-        current_setting('transaction_read_only') = 'off')";
+        current_setting('transaction_read_only') = 'off',
+        has_function_privilege(to_regproc('streamld.capture_check_queue'), 'EXECUTE'))";
 
 const char* const find_capture_updates = R"(
-    SELECT is_owner AND strpos(prosrc, 'capture_queued') = 0,
+    SELECT is_owner AND (strpos(prosrc, 'capture_queued') = 0 OR to_regproc('streamld.capture_check_queue') IS NULL),
         is_owner AND to_regclass('streamld.capture_queue_written') IS NULL AND (
             EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'streamld.capture_queue'::regclass AND attname = 'written')
             OR NOT EXISTS (SELECT FROM pg_publication_tables WHERE schemaname = 'streamld' AND tablename = 'capture_queue'))

@@ -7,7 +7,8 @@
 
 namespace streamld::store::postgres {
 
-/// Returns the capture_generation as an integer, and whether the server accepts writes.
+/// Returns the capture_generation as an integer, whether the server accepts writes, and whether the
+/// role can call capture_check_queue().
 extern const char* const find_capture_generation;
 
 /// For the current generation: returns whether to replace the functions of an earlier script, and
