@@ -112,6 +112,11 @@ void require_no_earlier_conditions(capture_database& db, const capture_plan& pla
     for (const std::string& sql : plan.table.trigger_sql)
         if (!has_capture && sql.find(conditions_comment) != std::string::npos)
             refuse_capture(plan.table.name + " has triggers that publish only some rows" + remedy);
+    if (db.inspect_stream(plan.streams()).was_filtered)
+        refuse_capture(
+            "the stream '" + plan.stream +
+            "' was imported from a capture that published only some rows" + remedy
+        );
 }
 
 } // namespace

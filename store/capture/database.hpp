@@ -59,6 +59,11 @@ public:
     virtual std::string newest_row(const stream_range& streams) = 0;
     /// On Postgres, the queued changes are published first.
     virtual row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) = 0;
+    /// Pairs each of the plan's columns with each hidden one, regardless of the plan's conditions.
+    /// It can omit the pairs that select no row.
+    virtual std::vector<column_match> match_columns(
+        const capture_plan& plan, const std::vector<std::string>& hidden, published_value rows
+    ) = 0;
 
     /// A script is atomic, and can run inside the transaction of a migration tool.
     virtual std::string install_sql(const capture_plan& plan) = 0;

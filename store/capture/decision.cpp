@@ -43,14 +43,30 @@ public:
     [[nodiscard]] bool is_traced() const noexcept { return identity_ == column_identity::traced; }
 
     [[nodiscard]] std::optional<comparison_depth> needed_comparison() const {
-        // Another comparison cannot clear a suspicion, but it gives the operator the details.
-        if (identity_ == column_identity::changed && !facts_.is_operator) return std::nullopt;
+        if (!can_comparison_help()) return std::nullopt;
         if (changes_table() || may_have_hidden_values()) return comparison_depth::values;
         const bool is_tenant_traced =
             is_traced() && present_name(plan_.tenant_column) == plan_.tenant_column;
         if (plan_.is_template() && !plan_.sets_columns && !is_tenant_traced)
             return comparison_depth::tenants;
         return std::nullopt;
+    }
+
+    /// The hidden columns that may have been swapped with a published one.
+    [[nodiscard]] std::vector<std::string> swappable_columns() const {
+        if (!keeps_columns_ || !may_be_rewritten() || !can_comparison_help()) return {};
+        std::vector<std::string> names = record_.hidden_columns;
+        std::erase_if(names, [this](const std::string& name) {
+            return !has_name(plan_.table.columns, name) || has_name(plan_.columns, name);
+        });
+        return names;
+    }
+
+    [[nodiscard]] std::string describe_swap(const column_match& swap) const {
+        return about(swap.published) + " may have been swapped with the hidden column '" +
+               swap.hidden + "', which has the published value in " + std::to_string(swap.matches) +
+               " of the " + std::to_string(swap.rows) + " rows that differ from the stream" +
+               remedy();
     }
 
     [[nodiscard]] std::string find_lost_column() const {
@@ -132,10 +148,18 @@ private:
         if (!keeps_columns_) return false;
         // A legacy capture has not recorded its hidden columns.
         if (record_.key.empty()) return record_.is_restricted() && !is_traced();
-        // ALTER TABLE can copy a hidden column's values, and drop it in the same statement.
-        const bool may_be_converted = facts_.status.has_problem("changes-missed") ||
-                                      facts_.status.has_problem("type-widened");
-        return (!is_traced() || may_be_converted) && !vanished_hidden_column().empty();
+        return may_be_rewritten() && !vanished_hidden_column().empty();
+    }
+
+    /// Like a rebuild, ALTER TABLE can copy one column's values into another without a trigger.
+    [[nodiscard]] bool may_be_rewritten() const {
+        return !is_traced() || facts_.status.has_problem("changes-missed") ||
+               facts_.status.has_problem("type-widened");
+    }
+
+    /// Another comparison cannot clear a suspicion, but it gives the operator the details.
+    [[nodiscard]] bool can_comparison_help() const {
+        return identity_ != column_identity::changed || facts_.is_operator;
     }
 
     [[nodiscard]] std::string vanished_hidden_column() const {
@@ -218,6 +242,15 @@ capture_decision decide_capture(const capture_facts& facts) {
             return refusal(std::move(reason), false);
         if (auto reason = columns.find_replaced_column(*facts.rows); !reason.empty())
             return refusal(std::move(reason), true);
+    }
+    if (auto hidden = columns.swappable_columns(); !hidden.empty()) {
+        if (!facts.swaps)
+            return {
+                .verdict = capture_verdict::repair,
+                .plan = columns.plan(),
+                .unchecked_hidden_columns = std::move(hidden)};
+        if (!facts.swaps->empty())
+            return refusal(columns.describe_swap(facts.swaps->front()), true);
     }
     if (auto reason = columns.find_untraced_change(); !reason.empty())
         return refusal(std::move(reason), true);

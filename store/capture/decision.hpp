@@ -20,6 +20,7 @@ struct capture_facts {
     bool has_published_rows = false;
     std::string invalid_condition; // A remembered one that its column's type no longer allows.
     std::optional<row_comparison> rows;
+    std::optional<std::vector<column_match>> swaps;
 };
 
 enum class capture_verdict {
@@ -37,6 +38,8 @@ struct capture_decision {
     std::string reason; // Why an operator must act, and how.
     /// A column may have been replaced. Later writes can conceal that, so it must be recorded.
     bool suspects_columns = false;
+    /// If there are any, the verdict is provisional. Find their swaps, and ask again.
+    std::vector<std::string> unchecked_hidden_columns;
 };
 
 [[nodiscard]] capture_decision decide_capture(const capture_facts& facts);

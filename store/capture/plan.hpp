@@ -65,6 +65,7 @@ struct target_stream {
     bool has_rule = false;
     bool keeps_latest = false;
     bool has_lossy_inner_rule = false; // A rule for a part of the prefix lacks keepLatest.
+    bool was_filtered = false; // An import has brought the rows of a capture with conditions.
 };
 
 struct capture_plan {
@@ -106,6 +107,17 @@ struct row_comparison {
 
 /// Comparing only the tenants is faster, and leaves row_comparison::unchanged at zero.
 enum class comparison_depth { tenants, values };
+
+/// Selects rows by whether a published column still has the value that the stream has for it.
+enum class published_value { changed, unchanged };
+
+/// Of the selected `rows`, the hidden column has that value of the stream in `matches`.
+struct column_match {
+    std::string published;
+    std::string hidden;
+    std::int64_t rows = 0;
+    std::int64_t matches = 0;
+};
 
 /// Throws errc::precondition with a reason for the operator.
 [[noreturn]] void refuse_capture(const std::string& reason);

@@ -2,6 +2,7 @@
 
 #include "store/capture/columns.hpp"
 #include "store/capture/streams.hpp"
+#include "store/capture/swaps.hpp"
 #include "store/common/validation.hpp"
 
 #include <algorithm>
@@ -125,10 +126,16 @@ capture_decision examine(capture_database& db, capture_facts facts) {
     for (const auto& condition : record.conditions)
         if (!is_valid_condition(db, plan.table, condition))
             facts.invalid_condition = condition_text(condition);
-    capture_decision decision = decide_capture(facts);
-    if (!decision.needed_comparison) return decision;
-    facts.rows = db.compare_rows(decision.plan, *decision.needed_comparison);
-    return decide_capture(facts);
+    for (;;) {
+        capture_decision decision = decide_capture(facts);
+        if (decision.needed_comparison)
+            facts.rows = db.compare_rows(decision.plan, *decision.needed_comparison);
+        else if (!decision.unchecked_hidden_columns.empty())
+            facts.swaps =
+                find_swapped_columns(db, decision.plan, decision.unchecked_hidden_columns);
+        else
+            return decision;
+    }
 }
 
 void require_usable_stream(

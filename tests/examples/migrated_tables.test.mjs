@@ -51,7 +51,7 @@ const migrations = {
   drop_hidden: { ends: "live", ...drop("card") },
   rename_published: { ends: "live", totalNames: ["amount", null], ...renames(["total", "amount"]) },
   drop_published: { ends: "live", totalNames: [null], ...drop("total") },
-  swap_names: { ends: "stale", totalNames: [null], ...renames(["total", "amount"], ["card", "total"], ["amount", "card"]) },
+  swap_names: { ends: "stale", ...renames(["total", "amount"], ["card", "total"], ["amount", "card"]) },
 };
 const tables = Object.keys(migrations);
 
@@ -96,9 +96,6 @@ async function migrateTables(t, framework, gateway, page) {
   for (const table of tables) await capture(table, "--columns", "id,status,total");
   const seen = await watchTables(page);
   await until(() => tables.every((table) => seen.texts[table] === rowsText("new")), "the initial rows");
-  // A capture cannot detect a rebuild that swaps two names, so the guide says to hide both columns first.
-  const swapsByRebuild = framework === alembic && gateway.engine === "sqlite";
-  if (swapsByRebuild) await capture("swap_names", "--columns", "id,status");
 
   for (const [index, table] of tables.entries()) {
     const operations = migrations[table][framework.name].map((operation) => operation.replace("TABLE", `"${table}"`));
@@ -112,7 +109,7 @@ async function migrateTables(t, framework, gateway, page) {
     Object.entries(migrations).map(async ([table, { ends }]) => {
       const result = await until(() => outcome(gateway, table, seen.texts[table]), `the outcome of ${table}`, workloadSeconds);
       t.diagnostic(`${table}: ${result} after ${Date.now() - migratedAt} ms`);
-      assert.equal(result, swapsByRebuild ? "live" : ends, `${table} ends ${result}:\n${gateway.stderr}`);
+      assert.equal(result, ends, `${table} ends ${result}:\n${gateway.stderr}`);
     }),
   );
   assert.deepEqual(seen.requests, [], "the page uses only its WebSocket");

@@ -3,6 +3,7 @@
 #include "store/common/embedded_sql.hpp"
 #include "store/postgres/capture/load.hpp"
 #include "store/postgres/capture/script.hpp"
+#include "store/postgres/capture/shared_objects.hpp"
 #include "store/postgres/capture/state.hpp"
 #include "store/postgres/schema.hpp"
 
@@ -35,7 +36,8 @@ ORDER BY array_position(c.conkey, a.attnum))";
 
 constexpr const char* inspect_target_stream = R"(
 SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed AND NOT $3, r.name IS NOT NULL, r.keep_latest,
-    $3 AND EXISTS (SELECT 1 FROM streamld.retention_rule WHERE name > $1 AND name < $2 AND NOT keep_latest)
+    $3 AND EXISTS (SELECT 1 FROM streamld.retention_rule WHERE name > $1 AND name < $2 AND NOT keep_latest),
+    EXISTS (SELECT 1 FROM streamld.meta WHERE key COLLATE "C" >= 'filtered_capture:' || $1 AND key COLLATE "C" < 'filtered_capture:' || $2)
 FROM (SELECT) AS always
 LEFT JOIN (
     SELECT *
@@ -161,7 +163,8 @@ public:
             found.boolean(0, 2),
             found.boolean(0, 3),
             found.boolean(0, 4),
-            found.boolean(0, 5)};
+            found.boolean(0, 5),
+            found.boolean(0, 6)};
     }
 
     std::string normalize(
@@ -225,24 +228,34 @@ public:
     }
 
     row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) override {
-        require_ownership(plan.table.name);
-        const bool is_current = generation() == capture_generation::current;
-        if (is_current) drain_capture(session_, plan.stream);
-        result counts;
-        // Missing functions are created just for this query, because --print installs nothing.
-        session_.transact([&] {
-            db_.run_script("SAVEPOINT unprepared");
-            if (!is_current) db_.run_script(shared_capture_sql());
-            if (db_.ask("SELECT to_regproc('streamld.capture_compare')").is_null(0, 0))
-                db_.run_script(std::string(embedded_sql("postgres/capture/compare.sql")));
-            counts = db_.ask(
-                "SELECT * FROM streamld.capture_compare(" + capture_arguments_sql(plan) + ", $1)",
-                {depth == comparison_depth::values ? "true" : "false"}
-            );
-            db_.run_script("ROLLBACK TO unprepared");
-        });
+        const result counts = compare(
+            plan,
+            "SELECT * FROM streamld.capture_compare(" + capture_arguments_sql(plan) + ", $1)",
+            {depth == comparison_depth::values ? "true" : "false"}
+        );
         const auto count = [&counts](int column) { return counts.integer(0, column); };
         return {count(0), count(1), count(2), count(3), count(4)};
+    }
+
+    std::vector<column_match> match_columns(
+        const capture_plan& plan, const std::vector<std::string>& hidden, published_value rows
+    ) override {
+        const result counts = compare(
+            plan,
+            "SELECT * FROM streamld.capture_match_columns(" + capture_arguments_sql(plan) +
+                ", $1, $2)",
+            {column_names_json(hidden), rows == published_value::unchanged ? "true" : "false"}
+        );
+        std::vector<column_match> pairs(static_cast<std::size_t>(counts.rows()));
+        for (int row = 0; column_match & pair : pairs) {
+            pair = {
+                counts.text(row, 0),
+                counts.text(row, 1),
+                counts.integer(row, 2),
+                counts.integer(row, 3)};
+            ++row;
+        }
+        return pairs;
     }
 
     std::string install_sql(const capture_plan& plan) override { return install_capture_sql(plan); }
@@ -258,7 +271,7 @@ public:
 
     void prepare() override {
         session_.prepare_store();
-        session_.change_schema([&] { db_.run_script(shared_capture_sql()); });
+        install_shared_objects(session_);
         if (!session_.options().is_gateway && db_.ask(find_capture_updates).boolean(0, 1))
             try_run(add_capture_indexes_sql());
     }
@@ -337,6 +350,26 @@ public:
     }
 
 private:
+    /// Publishes the queued changes, and then runs a query that calls a function of compare.sql.
+    result compare(
+        const capture_plan& plan, const std::string& sql, const std::vector<std::string>& parameters
+    ) {
+        require_ownership(plan.table.name);
+        const bool is_current = generation() == capture_generation::current;
+        if (is_current) drain_capture(session_, plan.stream);
+        result counts;
+        // Missing functions are created just for this query, because --print installs nothing.
+        session_.transact([&] {
+            db_.run_script("SAVEPOINT unprepared");
+            if (!is_current) db_.run_script(shared_capture_sql());
+            if (db_.ask("SELECT to_regproc('streamld.capture_match_columns')").is_null(0, 0))
+                db_.run_script(std::string(embedded_sql("postgres/capture/compare.sql")));
+            counts = db_.ask(sql, parameters);
+            db_.run_script("ROLLBACK TO unprepared");
+        });
+        return counts;
+    }
+
     bool try_run(const std::string& script) {
         return session_.try_change_schema([&] { db_.run_script(script); });
     }

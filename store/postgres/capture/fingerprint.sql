@@ -1,4 +1,7 @@
 -- Describing a table from the catalog, and detecting the changes that fire no trigger.
+--
+-- The status calls these functions for every capture. Planning their queries costs more than running them, so they use
+-- generic plans.
 
 CREATE OR REPLACE FUNCTION streamld.capture_base_type(p_type oid)
 RETURNS oid
@@ -26,7 +29,7 @@ $$;
 -- Unlike to_regclass(), this needs no privilege on the table's schema.
 CREATE OR REPLACE FUNCTION streamld.capture_named_table(p_name text)
 RETURNS oid
-LANGUAGE plpgsql STABLE
+LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan
 AS $$
 BEGIN
     RETURN (
@@ -52,6 +55,7 @@ $$;
 CREATE OR REPLACE FUNCTION streamld.capture_describe(p_table oid, p_name text, p_columns text[], p_saved jsonb)
 RETURNS jsonb
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp SET jit = off
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off
 AS $$
 DECLARE
     -- pg_partition_tree() would wait for a lock on the table.
@@ -126,7 +130,7 @@ $$;
 -- Returns the captured table, or NULL if its triggers are gone. A copy of the table can have the same triggers.
 CREATE OR REPLACE FUNCTION streamld.capture_table(p_name text, p_table_name text, p_known oid)
 RETURNS oid
-LANGUAGE plpgsql STABLE
+LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan
 AS $$
 BEGIN
     IF p_known IS NOT NULL THEN
@@ -164,7 +168,7 @@ $$;
 -- Compares two fingerprints, and returns the gravest problem, or NULL.
 CREATE OR REPLACE FUNCTION streamld.capture_find_change(p_old jsonb, p_new jsonb)
 RETURNS text
-LANGUAGE plpgsql STABLE
+LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan
 AS $$
 DECLARE
     changed constant text[] := ARRAY(SELECT key FROM jsonb_each(p_old) WHERE value <> p_new -> key);

@@ -1,6 +1,7 @@
 #include "store/sqlite/capture/database.hpp"
 
 #include "store/sqlite/admin/free_pages.hpp"
+#include "store/sqlite/capture/column_matches.hpp"
 #include "store/sqlite/capture/load.hpp"
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
@@ -68,7 +69,8 @@ public:
         if (!db_.has_table("streamld_stream")) return {};
         constexpr const char* sql = R"(
             SELECT s.id, s.head > coalesce(s.kept_after, s.horizon), s.is_closed AND NOT ?3, r.name IS NOT NULL, r.keep_latest,
-                ?3 AND EXISTS (SELECT 1 FROM streamld_rule WHERE name > ?1 AND name < ?2 AND NOT keep_latest)
+                ?3 AND EXISTS (SELECT 1 FROM streamld_rule WHERE name > ?1 AND name < ?2 AND NOT keep_latest),
+                EXISTS (SELECT 1 FROM streamld_meta WHERE key >= 'filtered_capture:' || ?1 AND key < 'filtered_capture:' || ?2)
             FROM (SELECT 1)
             LEFT JOIN streamld_stream AS s ON s.name >= ?1 AND s.name < ?2
             LEFT JOIN streamld_rule AS r ON r.is_prefix = ?3 AND r.name = ?1)";
@@ -76,7 +78,7 @@ public:
         const auto row = db_.query(sql, streams.low, high, std::int64_t{streams.is_prefix ? 1 : 0});
         row->step();
         const auto flag = [&row](int column) { return row->integer(column) != 0; };
-        return {flag(0), flag(1), flag(2), flag(3), flag(4), flag(5)};
+        return {flag(0), flag(1), flag(2), flag(3), flag(4), flag(5), flag(6)};
     }
 
     std::vector<capture_record> read_records() override { return read_capture_records(db_); }
@@ -111,6 +113,21 @@ public:
         return {row.integer(0), row.integer(1), row.integer(2), row.integer(3), row.integer(4)};
     }
 
+    std::vector<column_match> match_columns(
+        const capture_plan& plan, const std::vector<std::string>& hidden, published_value rows
+    ) override {
+        require_readable(plan);
+        // A generated column can need a function that only the application has.
+        std::vector<std::string> readable = hidden;
+        std::erase_if(readable, [&](const std::string& column) {
+            return !can_run(
+                "EXPLAIN SELECT " + sql_identifier(column) + " FROM " +
+                sql_identifier(plan.table.name)
+            );
+        });
+        return count_column_matches(db_, plan, readable, rows);
+    }
+
     std::string install_sql(const capture_plan& plan) override {
         return capture_install_script(db_, plan);
     }
@@ -122,7 +139,9 @@ public:
     void prepare() override {
         if (!options_.is_gateway)
             static_cast<void>(prepare_database(path_, {.may_migrate = false}));
-        db_.execute(("BEGIN IMMEDIATE;" + capture_shared_script() + "COMMIT").c_str());
+        db_.execute(("BEGIN IMMEDIATE;" + keeping_removal_proofs(capture_shared_script()) + "COMMIT"
+        )
+                        .c_str());
     }
 
     void record_problem(const capture_status& capture, const std::string& code) override {
@@ -158,9 +177,10 @@ public:
         // SQLite resolves the names in a trigger only when it compiles a write. This check is not
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
-        if (!can_run(capture_script(db_, plan).fill(
-                options_.is_gateway ? "{guard}{install}" : "{guard}{install}{rule}"
-            )) ||
+        const std::string script = capture_script(db_, plan).fill(
+            options_.is_gateway ? "{guard}{install}" : "{guard}{install}{rule}"
+        );
+        if (!can_run(keeping_removal_proofs(script)) ||
             (can_check && !can_compile_writes(plan.table)))
             throw error(
                 errc::statement,

@@ -47,6 +47,7 @@ VALUES (
     (SELECT position FROM streamld_deleted WHERE name = {stream}));
 INSERT INTO streamld_capture_condition SELECT {stream}, {conditions} WHERE {has_conditions};
 
+DELETE FROM streamld_meta WHERE key = 'capture_removed:' || {stream};
 DELETE FROM streamld_capture_record WHERE stream BETWEEN {range};
 INSERT INTO streamld_capture_record
 SELECT stream, {given_name}, {selection}, {key_names}, {columns},

@@ -89,3 +89,10 @@ FROM (
 --- name: member
 --- A change of a column's type can turn 1 into "1" or 1.0.
 key, iif(CAST(value AS NUMERIC) = value, CAST(value AS NUMERIC), value)
+
+--- name: published_members
+--- Joins each row `t` with the members `m` of its published version, whether or not it still meets the conditions.
+FROM {table} AS t
+CROSS JOIN json_each((
+    SELECT (SELECT iif(json_valid(CAST(e.payload AS TEXT)), CAST(e.payload AS TEXT), NULL) {newest})
+    FROM (SELECT {tenant_stream} AS stream, {key} AS key) AS k)) AS m

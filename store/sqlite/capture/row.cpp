@@ -148,6 +148,13 @@ std::string row_payload_sql(const capture_plan& plan) {
            ", 'null'))) || '}'\n        FROM (VALUES " + row_values_sql(plan) + "))";
 }
 
+std::string column_equals_sql(const std::string& column, const std::string& value) {
+    constexpr std::string_view comparable = "iif(CAST($ AS NUMERIC) = $, CAST($ AS NUMERIC), $)";
+    const std::string own = for_column("iif(typeof($) = 'blob', lower(hex($)), $)", "t", column);
+    return replace_character(comparable, '$', own) + " IS " +
+           replace_character(comparable, '$', value);
+}
+
 std::map<std::string, std::string>
 trace_columns(std::string_view values, std::string_view trigger) {
     const std::string start =

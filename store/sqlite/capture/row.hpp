@@ -39,6 +39,10 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The part of row_payload_sql() that names the columns.
 [[nodiscard]] std::string row_values_sql(const capture_plan& plan);
 
+/// 1 if a column of the row `t` equals `value`, the decoded member of a payload, and otherwise 0.
+/// NULL equals NULL. So do 1, '1' and 1.0, because a change of the column's type converts them.
+[[nodiscard]] std::string column_equals_sql(const std::string& column, const std::string& value);
+
 /// Returns the present name of each column in `values`, a result of row_values_sql(). RENAME COLUMN
 /// has rewritten its copy in the trigger.
 [[nodiscard]] std::map<std::string, std::string>

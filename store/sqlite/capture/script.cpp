@@ -18,7 +18,7 @@ std::map<std::string, std::string, std::less<>> read_template_sections() {
     constexpr std::string_view heading = "--- name: ";
     std::map<std::string, std::string, std::less<>> sections;
     std::string name;
-    for (const std::string file : {"triggers", "install", "load", "script"}) {
+    for (const std::string file : {"triggers", "install", "load", "removal_proof", "script"}) {
         std::istringstream lines(
             std::string(embedded_sql("sqlite/capture/" + file + ".template.sql"))
         );
@@ -139,7 +139,8 @@ std::string flag_sql(bool value) {
 std::string atomic_script(const std::string& statements, int checks) {
     return fill_template(
         "{begin}\n{statements}\n{end}\n",
-        {{"statements", statements}, {"check_count", std::to_string(checks + 1)}}
+        {{"statements", keeping_removal_proofs(statements)},
+         {"check_count", std::to_string(checks + 1)}}
     );
 }
 
@@ -211,6 +212,21 @@ std::string capture_script::fill(std::string_view text) const {
     return fill_template(text, values_);
 }
 
+std::string keeping_removal_proofs(const std::string& statements) {
+    return fill_template(
+        "{expire_proofs}\n{statements}\n{renew_proofs}", {{"statements", statements}}
+    );
+}
+
+bool has_removal_proof(connection& db, const std::string& stream) {
+    static const std::string sql = fill_template(
+        "SELECT 1 FROM streamld_meta WHERE key = 'capture_removed:' || ?1 AND value = "
+        "{schema_stamp}",
+        {}
+    );
+    return db.integer(sql.c_str(), stream).has_value();
+}
+
 std::string capture_shared_script() {
     std::string sql;
     for (const std::string file : {"tables", "state", "publish"})
@@ -230,7 +246,9 @@ std::string capture_install_script(connection& db, const capture_plan& plan) {
 std::string capture_remove_script(const capture_plan& plan) {
     const script_values values{{"name", plan.name}, {"stream", sql_literal(plan.stream)}};
     const std::string tables(embedded_sql("sqlite/capture/tables.sql"));
-    return atomic_script(tables + fill_template("\n{removal}\n{clearing}", values), 0);
+    return atomic_script(
+        tables + fill_template("\n{save_proof}\n{removal}\n{clearing}", values), 0
+    );
 }
 
 } // namespace streamld::store::sqlite

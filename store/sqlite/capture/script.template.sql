@@ -57,6 +57,10 @@ SELECT
             AND (r.table_name <> {table_name} AND r.table_name IN (SELECT name FROM sqlite_master)
                 OR {tenant_name} IN (SELECT value FROM json_each(r.columns) UNION SELECT value FROM json_each(r.hidden_columns))
                 OR moved > 0)),
-    is_remembered AND moved > iif({sets_columns}, stayed, 0)
+    is_remembered AND moved > iif({sets_columns}, stayed, 0) AND NOT EXISTS (
+        SELECT 1
+        FROM streamld_capture_record
+        JOIN streamld_meta ON key = 'capture_removed:' || stream
+        WHERE stream = {stream} AND table_name = {table_name})
 FROM (SELECT count(*) AS is_remembered FROM streamld_capture_record WHERE stream = {stream}), (
 {comparison});

@@ -1,6 +1,7 @@
 #include "store/sqlite/capture/state.hpp"
 
 #include "store/sqlite/capture/row.hpp"
+#include "store/sqlite/capture/script.hpp"
 
 #include <sqlite3.h>
 
@@ -134,6 +135,8 @@ std::vector<capture_record> read_capture_records(connection& db) {
         for (const auto& row : read_text_rows(db, list_capture_records(generation))) {
             capture_record& record = records.emplace_back(capture_record::from_row(row));
             if (record.identity == column_identity::traced) trace_record(db, row, record);
+            if (!record.is_active && has_removal_proof(db, record.stream))
+                record.identity = column_identity::traced;
         }
     } else if (db.has_table("streamld_capture_record")) {
         for (const auto& row : read_text_rows(db, list_removed_records))

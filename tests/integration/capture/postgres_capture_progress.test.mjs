@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { captureTools } from "../../support/capture.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { freshDatabase, SqlSession } from "../../support/postgres.mjs";
@@ -46,7 +46,7 @@ async function withoutGateway(t) {
   await tools.sql(createTables);
   await tools.capture("issue", "--stream", "issue.{project}");
   await tools.relayAll();
-  return tools;
+  return { ...tools, store: database.url };
 }
 
 test("a change that commits after later ones were relayed is published, also from a subtransaction", async (t) => {
@@ -85,6 +85,43 @@ test("restored entries are published, whatever their transaction IDs are", async
   await db.run(insert(3));
   await relayAll();
   assert.equal(await history(), "1=new 2=new 3=new");
+});
+
+// Logical replication inserts an entry with the transaction ID and the serial that it had on the other server.
+const foreignEntries = {
+  "an old transaction ID": { foreign: "written = '3'" },
+  "a future transaction ID": { foreign: "written = '9000000000'" },
+  "a later change that has overtaken it": { foreign: "written = '3'", title: "edited", isOvertaken: true },
+  "a serial beyond that of a later change": { foreign: "written = '3', serial = serial + 1e15", title: "edited" },
+};
+describe("a gateway publishes the current row after another server has queued a change with", { concurrency: true }, () => {
+  for (const [subject, { foreign, title = "new", isOvertaken }] of Object.entries(foreignEntries))
+    test(subject, async (t) => {
+      const { db, store, relayAll } = await withoutGateway(t);
+      await db.run(`${insert(1)}; UPDATE streamld.capture_queue SET ${foreign}`);
+      await db.run("UPDATE issue SET title = $1 WHERE title <> $1", [title]);
+      if (isOvertaken) await relayAll();
+
+      const gateway = await startGateway(t, { store });
+
+      const { repaired, liveTable } = captureTools(gateway);
+      await repaired("issue.{project}", "issue.p");
+      assert.equal((await liveTable("issue.p"))[1].title, title);
+      await gateway.stop();
+    });
+});
+
+test("the check of the queue accepts local changes, also late ones from a subtransaction", async (t) => {
+  const { db, open, relayAll, problems } = await withoutGateway(t);
+  const late = await open();
+  await late.run(`BEGIN; SAVEPOINT s; ${insert(1)}; RELEASE s`);
+  await db.run(insert(2));
+  await relayAll();
+  await late.run(`COMMIT; ${insert(3, 9, "'p' || id")}; TRUNCATE issue`);
+
+  await db.run("SELECT streamld.capture_check_queue()");
+
+  assert.equal(await problems("issue.{project}"), "");
 });
 
 test("the relay serves more streams than it can list, and lists them again afterwards", async (t) => {
@@ -198,4 +235,20 @@ test("the command adds the index to an earlier queue with entries, but a printed
   await db.run(insert(2));
   await relayAll();
   assert.equal(await history(), "1=new 2=new");
+});
+
+test("the command replaces the shared functions only after they or the store's privileges have changed", async (t) => {
+  const { db, sql, capture } = await withoutGateway(t);
+  const version = () => db.value("SELECT xmin::text FROM pg_proc WHERE proname = 'capture_relay'");
+  async function replacesAfter(change) {
+    await sql(change);
+    const before = await version();
+    await capture("offer");
+    return (await version()) !== before;
+  }
+  await capture("offer"); // The first capture has granted privileges to the table's owner.
+
+  assert.equal(await replacesAfter(insert(1)), false);
+  for (const change of ["ALTER FUNCTION streamld.capture_lock COST 7", "GRANT INSERT ON streamld.event TO pg_monitor"])
+    assert.equal(await replacesAfter(change), true, change);
 });

@@ -31,6 +31,7 @@ capture_facts healthy_capture() {
     facts.plan.tenant_column = "tenant";
     facts.target.keeps_latest = true;
     facts.has_published_rows = true;
+    facts.swaps.emplace();
     return facts;
 }
 
@@ -83,6 +84,14 @@ void traced(capture_facts& facts) {
 
 void not_compared(capture_facts& facts) {
     facts.rows.reset();
+}
+
+void swaps_unknown(capture_facts& facts) {
+    facts.swaps.reset();
+}
+
+void swapped(capture_facts& facts) {
+    facts.swaps = {{"name", "secret", 3, 2}};
 }
 
 void name_added_again(capture_facts& facts) {
@@ -194,9 +203,22 @@ std::vector<decision_case> rebuild_cases() {
     };
 }
 
+std::vector<decision_case> swap_cases() {
+    const capture_change rebuilt = rebuilt_with({10, 10, 10, 0, 7});
+    return {
+        {"traced columns", {swaps_unknown}, "live id name"},
+        {"a rebuild before the search", {rebuilt, swaps_unknown}, "find swaps"},
+        {"a conversion", {with_problem("changes-missed"), swaps_unknown}, "find swaps"},
+        {"a swap", {rebuilt, swapped}, "2 of the 3 rows"},
+        {"the same, for the command", {rebuilt, swapped, by_operator}, "hidden column 'secret'"},
+        {"the same, with --columns", {rebuilt, swapped, chosen}, "repair id"},
+    };
+}
+
 std::string describe_decision(const capture::capture_decision& decision) {
     if (decision.needed_comparison == capture::comparison_depth::tenants) return "compare tenants";
     if (decision.needed_comparison) return "compare values";
+    if (!decision.unchecked_hidden_columns.empty()) return "find swaps";
     if (decision.verdict == capture::capture_verdict::needs_operator) return decision.reason;
     std::string text = decision.verdict == capture::capture_verdict::live ? "live" : "repair";
     for (const std::string& column : decision.plan.columns)
@@ -230,6 +252,10 @@ BOOST_AUTO_TEST_CASE(the_catalog_decides_while_it_traces_the_columns) {
 
 BOOST_AUTO_TEST_CASE(the_rows_decide_after_a_rebuild) {
     check_decisions(rebuild_cases());
+}
+
+BOOST_AUTO_TEST_CASE(a_swap_with_a_hidden_column_needs_an_operator) {
+    check_decisions(swap_cases());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
