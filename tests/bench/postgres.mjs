@@ -27,7 +27,7 @@ export async function withPostgres(use, settings = {}) {
   let discard;
   const owner = { after: (cleanup) => (discard = cleanup) };
   try {
-    const server = await PostgresServer.create(owner, { cached: true, settings: { fsync: "off", max_wal_size: "2GB", ...settings } });
+    const server = await PostgresServer.create(owner, { settings: { fsync: "off", max_wal_size: "2GB", ...settings } });
     return await use(server.url(), { cpuSeconds: () => cpuSecondsOf(server.pid) });
   } finally {
     await discard?.();

@@ -12,6 +12,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+from result_cache import run_cached
 from sources import ROOT, finish
 
 BUILD = ROOT / "build/release"
@@ -35,8 +36,9 @@ def main() -> None:
     commands = product_commands()
 
     def check(source: str) -> str:
-        result = subprocess.run([*compiler, *commands[source], source], cwd=BUILD, capture_output=True, text=True)
-        return f"{source}:\n{result.stderr}" if result.returncode != 0 else ""
+        command = [*compiler, *commands[source], source]
+        errors = run_cached(command, command, BUILD)
+        return errors and f"{source}:\n{errors}"
 
     with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", "1"))) as pool:
         finish("check_compiler", commands, list(filter(None, pool.map(check, commands))))

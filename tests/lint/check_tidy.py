@@ -2,7 +2,7 @@
 """Runs clang-tidy on the C++ files that were created after commit 3046d72.
 
 Older files are exempt, also after a move. Without --all, files that have not changed since commit
-c1c006d6 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files that
+cd9e696c are left out too. Most of clang-tidy's time goes into Boost's headers, so the files that
 the unity build compiles together are checked as one translation unit.
 """
 
@@ -16,10 +16,11 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from result_cache import run_cached
 from sources import ROOT, cpp_files, require_llvm_14
 
 BASELINE = "3046d72"
-LAST_FULL_CHECK = "c1c006d6"  # Every file has passed in the form that it has in this commit.
+LAST_FULL_CHECK = "cd9e696c"  # Every file has passed in the form that it has in this commit.
 BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
 # As in tests/support/groups.cmake, a test source that adds to another namespace cannot be wrapped in its own.
 ADDS_TO_NAMESPACE = re.compile(r"^(namespace [a-z_:]+ \{|BOOST_TEST_DONT_PRINT_LOG_VALUE)", re.MULTILINE)
@@ -95,11 +96,11 @@ def check(group: str, names: list[str], commands: list[dict[str, str]]) -> bool:
     unit.write_text(translation_unit(names))
     header_filter = "/(" + "|".join(name.replace(".", "[.]") for name in names) + ")$"
     options = ["--quiet", f"--config-file={ROOT / '.clang-tidy'}", f"--header-filter={header_filter}"]
-    command = ["clang-tidy", *options, str(unit), "--", *compiler_flags(names[0], commands)]
-    finished = subprocess.run(command, cwd=BUILD, capture_output=True, text=True)
-    if finished.returncode != 0:
-        print(finished.stdout or finished.stderr, flush=True)
-    return finished.returncode == 0
+    flags = compiler_flags(names[0], commands)
+    command = ["clang-tidy", *options, str(unit), "--", *flags]
+    findings = run_cached(command, ["g++", *flags, str(unit)], BUILD, (ROOT / ".clang-tidy").read_text())
+    print(findings, end="", flush=True)
+    return not findings
 
 
 def main() -> int:

@@ -9,7 +9,8 @@ import { join } from "node:path";
 import { env } from "node:process";
 import { after, before } from "node:test";
 import { freePort } from "./port.mjs";
-import { freshDatabase, usesPostgres } from "./postgres.mjs";
+import { usesPostgres } from "./postgres.mjs";
+import { preparedDatabase } from "./prepared_database.mjs";
 import { within } from "./wait.mjs";
 
 export const program = env.STREAMLD_BIN;
@@ -103,7 +104,7 @@ export class Gateway {
       this.path = (this.#options.store ?? join(this.dir, "events.db")).replace(/^sqlite:/, "");
       this.store = `sqlite:${this.path}`;
     } else {
-      if (this.#options.store === undefined) this.#database ??= await freshDatabase();
+      if (this.#options.store === undefined) this.#database ??= await preparedDatabase(this.#options.program ?? program);
       this.store = this.#options.store ?? this.#database.url;
     }
   }

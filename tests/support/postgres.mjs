@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { appendFileSync, chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { env } from "node:process";
 import { freePort } from "./port.mjs";
 import { run } from "./process.mjs";
@@ -95,12 +95,12 @@ export async function forThisVersion(sql) {
 }
 
 /** A database of one's own: {url, name, drop()}. */
-export async function freshDatabase(server = sharedServer()) {
+export async function freshDatabase(server = sharedServer(), template = "template1") {
   const name = `streamld_test_${randomBytes(8).toString("hex")}`;
   await withSql(server, async (session) => {
     // From version 15 on the template is copied through the log unless told otherwise, which takes twice as long.
     const hasStrategies = Number(await session.value("SHOW server_version_num")) >= 150000;
-    await session.run(`CREATE DATABASE ${name}${hasStrategies ? " STRATEGY file_copy" : ""}`);
+    await session.run(`CREATE DATABASE ${name} TEMPLATE ${template}${hasStrategies ? " STRATEGY file_copy" : ""}`);
   });
   const drop = () => withSql(server, (session) => session.run(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`));
   return { url: withParts(server, { database: name }), name, drop };
@@ -145,7 +145,7 @@ export function serverFolder(user = serverUser()) {
 
 /**
  * A server of one test's own, which it may stop and start: `await PostgresServer.create(t, {fsync, settings, small, bin, cached})`.
- * `cached`: copy the result of an earlier initdb, which is faster. All cached servers have the same system identifier.
+ * `cached`: copy the result of an earlier initdb, which is the default. All cached servers have the same system identifier.
  * `bin`: the folder with the programs of another version.
  * `small`: the size of a file system of its own, which is mounted (root only) and which fill() fills.
  */
@@ -159,7 +159,7 @@ export class PostgresServer {
   log = "";
   environment = {}; // Additional variables for the next start.
 
-  static async create(t, { fsync = true, settings = {}, small, bin = binaries(), cached = false } = {}) {
+  static async create(t, { fsync = true, settings = {}, small, bin = binaries(), cached = !small && bin === binaries() } = {}) {
     const server = new PostgresServer();
     server.#bin = bin;
     t.after(() => server.discard());
@@ -220,9 +220,22 @@ export class PostgresServer {
     return data;
   }
 
+  /** The first test of a run leaves its cluster in the folder of the run's server, if there is one. */
+  #sharedCluster() {
+    const file = `${env.STREAMLD_TEST_POSTGRES_FILE}.directory`;
+    if (!existsSync(file)) return this.#initdb(serverFolder());
+    const cache = join(readFileSync(file, "utf8").trim(), "cached");
+    try {
+      if (!existsSync(cache)) renameSync(dirname(this.#initdb(serverFolder())), cache);
+    } catch (error) {
+      if (!existsSync(cache)) throw error; // Otherwise, another test was faster.
+    }
+    return join(cache, "data");
+  }
+
   #initialise(settings, cached) {
     if (cached) {
-      cachedCluster ??= this.#initdb(serverFolder());
+      cachedCluster ??= this.#sharedCluster();
       execFileSync("cp", ["--archive", cachedCluster, this.folder]);
     } else {
       this.#initdb(this.folder);

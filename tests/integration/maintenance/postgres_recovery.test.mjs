@@ -105,7 +105,7 @@ const kept = {
     await failOver(d, { isLossless: true });
     await d.gatewayRecovers();
     await d.stopGateway();
-    const next = await PostgresServer.create(d.t, { fsync: false });
+    const next = await PostgresServer.create(d.t, { fsync: false, cached: false });
     await next.stop();
     await d.server.stop();
     next.upgradeFrom(d.server);

@@ -14,7 +14,7 @@ const settings = { wal_level: "logical", wal_retrieve_retry_interval: "100ms", s
 
 /** A server with the role `app`, which is no superuser. */
 async function createServer(t, options) {
-  const server = await PostgresServer.create(t, { fsync: false, settings, ...options });
+  const server = await PostgresServer.create(t, { fsync: false, cached: false, settings, ...options });
   await psqlOk(server.url(), "CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app;");
   return server;
 }
