@@ -9,7 +9,6 @@ from pathlib import Path
 from mutations import MUTATIONS
 
 HERE = Path(__file__).resolve().parent
-IS_SANITIZED = bool(os.environ.get("STREAMLD_SANITIZE"))
 
 
 def simulate(*words, plan="", **environment):
@@ -23,12 +22,11 @@ def digest_of(done):
 
 class Seeds(unittest.TestCase):
     def test_everything_happens_and_every_invariant_holds(self):
-        done = simulate("search", 1, 6 if IS_SANITIZED else 50, 3000)
+        done = simulate("search", 1, 50, 3000)
 
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        if not IS_SANITIZED:  # Those seeds are too few for what is rare.
-            counts = dict(re.findall(r"^  (\w+) (\d+)$", done.stdout, re.MULTILINE))
-            self.assertNotEqual(min(map(int, counts.values())), 0, counts)
+        counts = dict(re.findall(r"^  (\w+) (\d+)$", done.stdout, re.MULTILINE))
+        self.assertNotEqual(min(map(int, counts.values())), 0, counts)
 
 
 class Findings(unittest.TestCase):
@@ -51,10 +49,10 @@ class Replay(unittest.TestCase):
         self.assertEqual(digest_of(replayed), digest_of(searched))
         self.assertEqual(again.stdout, replayed.stdout)
 
-    @unittest.skipIf(IS_SANITIZED, "a sanitizer has its own allocator")
     def test_addresses_do_not_count(self):
         usual = simulate("search", 1, 5, 2000)
-        moved = simulate("search", 1, 5, 2000, GLIBC_TUNABLES="glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0")
+        moved = simulate("search", 1, 5, 2000, GLIBC_TUNABLES="glibc.malloc.tcache_count=0:glibc.malloc.mxfast=0",
+                         ASAN_OPTIONS="quarantine_size_mb=0:thread_local_quarantine_size_kb=0")
 
         self.assertEqual(digest_of(moved), digest_of(usual))
 
@@ -74,7 +72,7 @@ class Shrinker(unittest.TestCase):
     FAULT = ["connect 0 0", "settle 0 0", "commit_elsewhere 0 0", "conceal 0 0"]
 
     def test_only_the_steps_of_the_fault_are_left(self):
-        noise = ["publish 1 77", "commit 0 5", "pass_time 0 3", "trim 1 0"] * (1 if IS_SANITIZED else 25)
+        noise = ["publish 1 77", "commit 0 5", "pass_time 0 3", "trim 1 0"] * 25
         plan = "\n".join(line for step in self.FAULT for line in (*noise, step))
         plan = plan.replace("commit_elsewhere 0 0", "commit_elsewhere 0 4711")
 

@@ -22,7 +22,7 @@ foreach(class IN ITEMS Seeds Findings Replay Shrinker Mutations)
   streamld_test(
     ${name}
     COMMAND python3 -B "${CMAKE_CURRENT_LIST_DIR}/checks.py" ${class}
-    TARGETS streamld_simulation BUILDS asan release TIMEOUT ${unit_timeout}
+    TARGETS streamld_simulation BUILDS asan TIMEOUT ${unit_timeout}
     ENVIRONMENT "STREAMLD_SIMULATION=$<TARGET_FILE:streamld_simulation>"
   )
 endforeach()
