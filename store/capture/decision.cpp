@@ -65,8 +65,9 @@ public:
     [[nodiscard]] std::string describe_swap(const column_match& swap) const {
         return about(swap.published) + " may have been swapped with the hidden column '" +
                swap.hidden + "', which has the published value in " + std::to_string(swap.matches) +
-               " of the " + std::to_string(swap.rows) + " rows that differ from the stream" +
-               remedy();
+               " of the " + std::to_string(swap.rows) +
+               " rows that differ from the stream. If so, publishing '" + swap.published +
+               "' would expose the hidden values, so undo the swap or omit that column" + remedy();
     }
 
     [[nodiscard]] std::string find_lost_column() const {
@@ -111,10 +112,10 @@ public:
             return about(plan_.tenant_column) + " may have been replaced, because " +
                    std::to_string(rows.moved) + " of " + std::to_string(rows.published) +
                    " published rows would change their tenant" +
-                   (rows.have_most_moved() ? "; undo the change, or end this capture with --remove "
-                                             "and start one with another prefix" +
-                                                 former_options()
-                                           : remedy());
+                   (record_.is_active
+                        ? ""
+                        : ", and the schema may have changed since the capture was removed") +
+                   (rows.have_most_moved() ? remedy_for_moved_rows() : remedy());
         // Inserts alone or deletes alone then do not count, but a row with a replaced key does.
         const std::int64_t compared = std::min(rows.selected, rows.published);
         if (!may_have_hidden_values() || 2 * rows.unchanged >= compared) return {};
@@ -203,6 +204,12 @@ private:
     [[nodiscard]] std::string remedy() const {
         return std::string("; check the table, and choose what is published with --columns") +
                (record_.conditions.empty() ? "" : " and --where") + former_options();
+    }
+
+    [[nodiscard]] std::string remedy_for_moved_rows() const {
+        return std::string("; undo the change, or ") +
+               (record_.is_active ? "end this capture with --remove and " : "") +
+               "start one with another prefix" + former_options();
     }
 
     const capture_facts& facts_;

@@ -246,15 +246,15 @@ public:
                 ", $1, $2)",
             {column_names_json(hidden), rows == published_value::unchanged ? "true" : "false"}
         );
-        std::vector<column_match> pairs(static_cast<std::size_t>(counts.rows()));
-        for (int row = 0; column_match & pair : pairs) {
-            pair = {
-                counts.text(row, 0),
-                counts.text(row, 1),
-                counts.integer(row, 2),
-                counts.integer(row, 3)};
-            ++row;
-        }
+        std::vector<column_match> pairs;
+        pairs.reserve(static_cast<std::size_t>(counts.rows()));
+        for (int row = 0; row < counts.rows(); ++row)
+            pairs.push_back(
+                {counts.text(row, 0),
+                 counts.text(row, 1),
+                 counts.integer(row, 2),
+                 counts.integer(row, 3)}
+            );
         return pairs;
     }
 

@@ -161,8 +161,9 @@ END
 $$;
 
 -- Finds the entries that another server has written, which logical replication or a restore of data can bring. The list
--- can miss their transaction IDs, so the first entry of each such stream gets a local one. Their serials do not order them
--- among the local changes either, so the capture needs a repair. This passes the deleted entries, and gateways call it rarely.
+-- can miss their transaction IDs, so the first entry of each such stream gets a local one. Their serials do not order
+-- them among the local changes either, so the capture needs a repair. The search also reads the deleted entries, so
+-- gateways call it rarely.
 CREATE OR REPLACE FUNCTION streamld.capture_check_queue()
 RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp

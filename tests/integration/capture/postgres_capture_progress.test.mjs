@@ -109,6 +109,21 @@ describe("a gateway publishes the current row after another server has queued a 
       assert.equal((await liveTable("issue.p"))[1].title, title);
       await gateway.stop();
     });
+
+  // This takes real time, because the gateway checks the queue every 30 seconds, and at least every five minutes.
+  test("an old transaction ID, while the gateway is running", async (t) => {
+    const { db, store, drained, history } = await withoutGateway(t);
+    const gateway = await startGateway(t, { store });
+    await db.run(insert(1));
+    await drained("issue.p");
+
+    await db.run(`${insert(2)}; UPDATE streamld.capture_queue SET written = '3'`);
+
+    await until(() => /the captured stream/.test(gateway.stderr), "the warning", 330);
+    await drained("issue.p");
+    assert.equal(await history(), "1=new 2=new");
+    await gateway.stop();
+  });
 });
 
 test("the check of the queue accepts local changes, also late ones from a subtransaction", async (t) => {
