@@ -127,6 +127,23 @@ std::string with_tables(std::string_view columns) {
     return sql;
 }
 
+constexpr const char* select_exported_deletions = R"(
+SELECT d.name, d.head, j.position, i.id IS NOT NULL
+FROM deleted AS d
+LEFT JOIN entries AS j ON j.stream_id = d.stream_id AND j.kind = 2
+LEFT JOIN streamld.stream_identity AS i ON i.name = d.name
+WHERE $1 = '' OR starts_with(d.name, $1)
+ORDER BY d.name)";
+
+constexpr const char* select_safeguards = R"(
+SELECT key
+FROM (
+    SELECT key FROM streamld.meta WHERE key ~ '^(protected_stream|filtered_capture):'
+    UNION ALL
+    SELECT 'filtered_capture:' || stream FROM filtered_captures
+) AS safeguards
+WHERE starts_with(key, $1))";
+
 std::string select_exported(export_table table) {
     switch (table) {
     case export_table::streams:
@@ -183,24 +200,11 @@ ORDER BY 1, 2)";
     case export_table::pattern_consumers:
         return "SELECT * FROM pattern_consumers WHERE starts_with(pattern, $1) ORDER BY 1, 2";
     case export_table::deletions:
-        return R"(
-SELECT d.name, d.head, j.position, i.id IS NOT NULL
-FROM deleted AS d
-LEFT JOIN entries AS j ON j.stream_id = d.stream_id AND j.kind = 2
-LEFT JOIN streamld.stream_identity AS i ON i.name = d.name
-WHERE $1 = '' OR starts_with(d.name, $1)
-ORDER BY d.name)";
+        return select_exported_deletions;
     case export_table::rules:
         return "SELECT * FROM rules WHERE starts_with(name, $1) ORDER BY is_prefix, name";
     case export_table::safeguards:
-        return R"(
-SELECT key
-FROM (
-    SELECT key FROM streamld.meta WHERE key ~ '^(protected_stream|filtered_capture):'
-    UNION ALL
-    SELECT 'filtered_capture:' || stream FROM filtered_captures
-) AS safeguards
-WHERE starts_with(key, $1))";
+        return select_safeguards;
     case export_table::schemas:
         break;
     }

@@ -31,8 +31,13 @@ constexpr const char* add_staged_keys = R"(
     FROM streamld_staged
     WHERE name >= ?1 AND name < ?2 AND token IS NOT NULL)";
 
-constexpr const char* add_filtered_captures =
-    " UNION ALL SELECT 'filtered_capture:' || stream FROM streamld_capture_condition";
+std::string select_safeguards(connection& db) {
+    std::string keys = R"(
+        SELECT key FROM streamld_meta WHERE key GLOB 'protected_stream:*' OR key GLOB 'filtered_capture:*')";
+    if (db.has_table("streamld_capture_condition"))
+        keys += " UNION ALL SELECT 'filtered_capture:' || stream FROM streamld_capture_condition";
+    return "SELECT key FROM (" + keys + ") WHERE key >= ?1 AND key < ?2";
+}
 
 std::string select_exported(connection& db, export_table table) {
     switch (table) {
@@ -93,14 +98,7 @@ std::string select_exported(connection& db, export_table table) {
             WHERE name >= ?1 AND name < ?2
             ORDER BY is_prefix, name)";
     case export_table::safeguards:
-        return R"(
-            SELECT key
-            FROM (
-                SELECT key FROM streamld_meta WHERE key GLOB 'protected_stream:*' OR key GLOB 'filtered_capture:*')" +
-               std::string(
-                   db.has_table("streamld_capture_condition") ? add_filtered_captures : ""
-               ) +
-               ") WHERE key >= ?1 AND key < ?2";
+        return select_safeguards(db);
     case export_table::schemas:
         break;
     }
