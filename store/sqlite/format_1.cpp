@@ -149,7 +149,7 @@ private:
             errc::foreign,
             path + " was not migrated, because that would break " + names +
                 ". Name the columns of streamld's views in its SQL, and use only documented ones; "
-                "see docs/operations/upgrade-0.1.md"
+                "see docs/operations/upgrade-early.md"
         );
     }
 

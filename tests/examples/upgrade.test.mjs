@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: release
 //
-// The store commands of docs/operations/upgrade.md and docs/operations/upgrade-0.1.md.
+// The store commands of docs/operations/upgrade.md and docs/operations/upgrade-early.md.
 // tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
@@ -31,7 +31,7 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
 
 test("the documented migration converts a store in format 1", async (t) => {
   const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
-  const page = await openManualPage(t, "docs/operations/upgrade-0.1.md", { replace });
+  const page = await openManualPage(t, "docs/operations/upgrade-early.md", { replace });
   await copyFile(new URL("../fixtures/format-1/bb3e10a/sqlite.db", import.meta.url), `${page.dir}/streamld.db`);
   assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
 
