@@ -245,7 +245,11 @@ std::string capture_install_script(connection& db, const capture_plan& plan) {
 
 std::string capture_remove_script(const capture_plan& plan) {
     const script_values values{{"name", plan.name}, {"stream", sql_literal(plan.stream)}};
-    const std::string tables(embedded_sql("sqlite/capture/tables.sql"));
+    // Users review this script, and the descriptions of the tables would only lengthen it.
+    std::istringstream lines{std::string(embedded_sql("sqlite/capture/tables.sql"))};
+    std::string tables;
+    for (std::string line; std::getline(lines, line);)
+        if (!line.empty() && !line.starts_with("--")) tables.append(line).append("\n");
     return atomic_script(
         tables + fill_template("\n{save_proof}\n{removal}\n{clearing}", values), 0
     );
