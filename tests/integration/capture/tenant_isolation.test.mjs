@@ -17,6 +17,7 @@ import { until } from "../../support/wait.mjs";
 
 const streams = { a: "t.a", A: "t.A", "a.b": "t.a%2Eb", "a%2Eb": "t.a%252Eb", "*": "t.%2A" };
 const tenants = Object.keys(streams);
+// Codes are negative. If this hidden column had a row's first version, updates after a rebuild could look like a swap.
 const kept = `id integer PRIMARY KEY, tenant text, code integer ${usesPostgres ? "" : "UNIQUE"}, version integer, private boolean`;
 const names = "id, tenant, code, version, private";
 const hidden = "secret text DEFAULT 'secret'";
@@ -51,7 +52,7 @@ class Model {
 
   insert() {
     const id = this.#version + 1;
-    return `INSERT INTO t (${names}) VALUES ${this.#store({ id, tenant: this.pick(tenants), code: id })}`;
+    return `INSERT INTO t (${names}) VALUES ${this.#store({ id, tenant: this.pick(tenants), code: -id })}`;
   }
 
   statement() {
@@ -81,7 +82,7 @@ class Model {
     return this.pick([
       () => `DELETE FROM t WHERE id = ${row.id}`,
       () => `UPDATE t ${update(this.pick([{}, { tenant }, { id }, { id, tenant }]))}`,
-      () => replace(this.pick([{ tenant }, { id, tenant }, { code: id, tenant }])),
+      () => replace(this.pick([{ tenant }, { id, tenant }, { code: -id, tenant }])),
       ...(this.movesRows ? [moveAll] : []),
     ])();
   }
