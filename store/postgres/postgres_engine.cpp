@@ -70,10 +70,21 @@ public:
               actions(true)
           ),
           transactions_(loop_, callers_, actions(false)), notifier_(loop_, background_),
-          watcher_(loop_, listen_at_, background_, notifier_, observer_, options_),
-          sweeper_(loop_, background_, watcher_.restores()),
-          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, watcher_.restores()),
-          journal_(loop_, lane_, callers_, watcher_.restores()), measuring_(loop_.executor()) {
+          restores_(observer_, is_read_only()), standby_(observer_),
+          captures_(
+              loop_, background_, restores_, [this] { poll_unless_notified(); }, observer_, options_
+          ),
+          watcher_(
+              loop_,
+              listen_at_,
+              background_,
+              {notifier_, restores_, standby_, captures_},
+              observer_,
+              options_
+          ),
+          sweeper_(loop_, background_, restores_),
+          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, restores_),
+          journal_(loop_, lane_, callers_, restores_), measuring_(loop_.executor()) {
         for (pool* one : {&waiters_, &callers_, &background_})
             one->join_group_of(writers_);
         for (pool* one : {&writers_, &waiters_, &callers_, &background_})
@@ -85,7 +96,7 @@ public:
         callers_.admit_by([this](deadline_t until, bool is_new) {
             return watcher_.look_after_outage(until, is_new);
         });
-        if (is_read_only()) lane_.make_read_only([this] { watcher_.restores().require_no_loss(); });
+        if (is_read_only()) lane_.make_read_only([this] { restores_.require_no_loss(); });
         loop_.post([this] { start(); });
     }
 
@@ -332,7 +343,7 @@ public:
 
     awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
         auto work = [this, stream = std::move(stream), deadline] {
-            return watcher_.captures().sync(lane_, stream, deadline);
+            return captures_.sync(lane_, stream, deadline);
         };
         return loop_.run<bool>(std::move(work));
     }
@@ -368,7 +379,7 @@ public:
                             (watcher_.is_listening() ? 1 : 0);
         sizes.reconnects = watcher_.reconnects();
         sizes.held_streams = appender_.held_streams_now();
-        if (is_read_only()) sizes.replica = watcher_.standby().figures();
+        if (is_read_only()) sizes.replica = standby_.figures();
         return sizes;
     }
 
@@ -384,7 +395,7 @@ private:
     read_entries(journal_request request, bool with_deletions, deadline_t deadline) {
         auto work = [this, request = std::move(request), with_deletions, deadline] {
             if (!is_read_only()) return journal_.read(request, with_deletions, deadline);
-            watcher_.standby().require_advancing_journal();
+            standby_.require_advancing_journal();
             return journal_.read_only(request, with_deletions, deadline);
         };
         return loop_.run<journal_page>(std::move(work));
@@ -404,7 +415,7 @@ private:
         };
         what.outcome_unknown = [this] { watcher_.poke(); };
         what.server_changed = [this] { renew_pools(); };
-        what.has_current_functions = [this] { return watcher_.restores().has_current_functions(); };
+        what.has_current_functions = [this] { return restores_.has_current_functions(); };
         return what;
     }
 
@@ -428,7 +439,7 @@ private:
     awaitable<std::vector<retention_result>> apply_and_report(
         connection& db, std::vector<retention_action> batch, lock_policy locks, deadline_t deadline
     ) {
-        const bool is_current = watcher_.restores().has_current_functions();
+        const bool is_current = restores_.has_current_functions();
         applied_batch applied =
             co_await apply_retention(db, std::move(batch), locks, is_current, deadline);
         if (!applied.closed.empty()) actions(false).committed({}, std::move(applied.closed));
@@ -457,6 +468,7 @@ private:
         appender_.start();
         notifier_.start();
         watcher_.start();
+        captures_.start();
         loop_.spawn(measure());
         if (!is_read_only()) {
             sweeper_.start();
@@ -477,9 +489,13 @@ private:
     /// A standby could be promoted between the check and the write, so it gets no write at all.
     awaitable<void> admit_writer(deadline_t until, bool is_new) {
         co_await watcher_.look_after_outage(until, is_new);
-        if (!watcher_.restores().awaits_promotion()) co_return;
+        if (!restores_.awaits_promotion()) co_return;
         renew_pools(); // The address may lead to a primary by now.
         throw fault_of("25006", "the server is a standby");
+    }
+
+    void poll_unless_notified() noexcept {
+        if (watcher_.is_by_polling()) watcher_.poke();
     }
 
     void renew_pools() noexcept {
@@ -500,6 +516,7 @@ private:
         transactions_.close();
         appender_.close();
         notifier_.close();
+        captures_.close();
         watcher_.close();
         sweeper_.close();
     }
@@ -562,6 +579,9 @@ private:
     appender appender_;
     transactions transactions_;
     notifier notifier_;
+    restore_detector restores_;
+    standby_monitor standby_;
+    capture_relay captures_;
     watcher watcher_;
     sweeper sweeper_;
     caller_lane lane_;

@@ -1,7 +1,7 @@
 #pragma once
 // Tracks how far the server of a read-only engine has replayed its primary's commits, and logs when
-// it falls behind. It needs no connection to the primary. The
-// watcher calls it on the engine's loop; figures() can be called from any thread.
+// it falls behind. It needs no connection to the primary. The engine owns it, and the watcher
+// calls it on the engine's loop; figures() can be called from any thread.
 
 #include "store/engine.hpp"
 #include "store/postgres/libpq/connection.hpp"

@@ -42,19 +42,18 @@ watcher::watcher(
     engine_loop& loop,
     const dsn& listen_at,
     pool& background,
-    notifier& peers,
+    collaborators parts,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), listen_at_(listen_at), background_(background), peers_(peers),
+    : loop_(loop), listen_at_(listen_at), background_(background), peers_(parts.peers),
+      restores_(parts.restores), standby_(parts.standby), captures_(parts.captures),
       observer_(observer), options_(options), poll_trouble_(observer, reminder),
-      listen_trouble_(observer), restores_(observer, options.postgres.is_read_only),
-      name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
-      closing_(loop.executor()), looked_(loop.executor()) {}
+      listen_trouble_(observer), name_(std::to_string(std::random_device{}())),
+      poll_now_(loop.executor()), closing_(loop.executor()), looked_(loop.executor()) {}
 
 void watcher::start() {
     loop_.spawn(poll());
-    captures_.start();
     if (options_.postgres.is_read_only || !options_.postgres.notify) return;
     loop_.spawn(listen());
     relay_.start();
@@ -62,7 +61,6 @@ void watcher::start() {
 
 void watcher::close() noexcept {
     is_closing_ = true;
-    captures_.close();
     relay_.close();
     poll_now_.notify();
     closing_.notify();

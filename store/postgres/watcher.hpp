@@ -27,12 +27,20 @@ namespace streamld::store::postgres {
 
 class watcher {
 public:
-    /// `listen_at` is where to LISTEN; it and the pools outlive the watcher.
+    /// The parts of the engine that the watcher runs before a poll, or informs of commits.
+    struct collaborators {
+        notifier& peers;
+        restore_detector& restores;
+        standby_monitor& standby; // Used only if the engine is read-only.
+        capture_relay& captures;
+    };
+
+    /// `listen_at` is where to LISTEN. All arguments must outlive the watcher.
     watcher(
         engine_loop& loop,
         const dsn& listen_at,
         pool& background,
-        notifier& peers,
+        collaborators parts,
         store_observer& observer,
         const open_options& options
     );
@@ -60,15 +68,9 @@ public:
     /// database.
     boost::asio::awaitable<void> look_after_outage(deadline_t until, bool is_new_connection);
 
-    [[nodiscard]] restore_detector& restores() noexcept { return restores_; }
-
-    [[nodiscard]] capture_relay& captures() noexcept { return captures_; }
-
     void close() noexcept;
 
     // Any thread.
-
-    [[nodiscard]] const standby_monitor& standby() const noexcept { return standby_; }
 
     [[nodiscard]] bool is_by_polling() const noexcept { return !is_notified_.load(); }
 
@@ -103,6 +105,9 @@ private:
     const dsn& listen_at_;
     pool& background_;
     notifier& peers_;
+    restore_detector& restores_;
+    standby_monitor& standby_;
+    capture_relay& captures_;
     store_observer& observer_;
     const open_options& options_;
     trouble_report poll_trouble_;
@@ -111,9 +116,6 @@ private:
     poll_position polled_; // By the last regular poll.
     poll_position newest_; // By the last poll of either kind.
     known_heads heads_;    // Recently reported to the observer.
-    restore_detector restores_;
-    standby_monitor standby_{observer_}; // Used only if the engine is read-only.
-    capture_relay captures_{loop_, background_, *this, observer_, options_};
     notification_relay relay_{loop_, background_, [this] { poke(); }};
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.

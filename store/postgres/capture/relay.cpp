@@ -3,7 +3,7 @@
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/capture/state.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/postgres/watcher.hpp"
+#include "store/postgres/restore_detector.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -50,11 +50,13 @@ find_newest_queued(connection& db, std::string stream, std::string through, dead
 capture_relay::capture_relay(
     engine_loop& loop,
     pool& background,
-    watcher& changes,
+    const restore_detector& restores,
+    std::function<void()> on_published,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), background_(background), watcher_(changes), observer_(observer),
+    : loop_(loop), background_(background), restores_(restores),
+      on_published_(std::move(on_published)), observer_(observer),
       notifies_(options.postgres.notify), is_read_only_(options.postgres.is_read_only),
       inspection_interval_(
           is_read_only_ ? relay_pause_max
@@ -99,7 +101,7 @@ boost::asio::awaitable<void> capture_relay::run() {
         if (is_closing_) break;
         pause = relay_pause;
         // After a restore, the epochs must be renewed before any sequence number is assigned.
-        if (!is_read_only_ && !watcher_.restores().is_verified()) continue;
+        if (!is_read_only_ && !restores_.is_verified()) continue;
         pause = relay_pause_max;
         try {
             pause = co_await take_step();
@@ -116,7 +118,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     const auto until = clock::now() + relay_inspection_timeout;
     const lease db = co_await background_.acquire(until);
     if (clock::now() >= next_inspection_) co_await inspect(*db, until);
-    if (!has_captures_ || !watcher_.restores().is_verified()) co_return inspection_interval_;
+    if (!has_captures_ || !restores_.is_verified()) co_return inspection_interval_;
 
     const auto started = clock::now();
     query find_pending(capture_queries_for(generation_).backlog);
@@ -133,7 +135,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
         const bool has_more = co_await drain(*db, stream);
         if (has_more) pause = {};
     }
-    if (watcher_.is_by_polling()) watcher_.poke();
+    on_published_();
     co_return pause;
 }
 

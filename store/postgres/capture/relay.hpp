@@ -2,7 +2,7 @@
 // Moves captured changes from their queue to their streams (relay.sql), and reports
 // the status of captures. It polls, because NOTIFY in a trigger would serialize the application's
 // commits. All state is in the database, so any number of gateways can do this work at once. The
-// watcher owns it. Runs on the engine's loop.
+// engine owns it. Runs on the engine's loop.
 
 #include "store/capture/status.hpp"
 #include "store/options.hpp"
@@ -10,6 +10,7 @@
 #include "store/postgres/libpq/pool.hpp"
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -17,14 +18,16 @@
 namespace streamld::store::postgres {
 
 class caller_lane;
-class watcher;
+class restore_detector;
 
 class capture_relay {
 public:
+    /// `on_published` is called after each step that has found queued changes.
     capture_relay(
         engine_loop& loop,
         pool& background,
-        watcher& changes,
+        const restore_detector& restores,
+        std::function<void()> on_published,
         store_observer& observer,
         const open_options& options
     );
@@ -50,7 +53,8 @@ private:
 
     engine_loop& loop_;
     pool& background_;
-    watcher& watcher_;
+    const restore_detector& restores_;
+    const std::function<void()> on_published_;
     store_observer& observer_;
     const bool notifies_;
     const bool is_read_only_;
