@@ -133,7 +133,9 @@ public:
             return {};
         return "a column of " + plan_.table.name +
                " may have been renamed or replaced, according to an earlier check" +
-               (facts_.is_operator ? remedy() : "; run `streamld capture` for the details");
+               (facts_.is_operator
+                    ? ". There is no sign of that now, but later writes can conceal it" + remedy()
+                    : "; run `streamld capture` for the details");
     }
 
 private:
@@ -207,9 +209,9 @@ private:
     }
 
     [[nodiscard]] std::string remedy_for_moved_rows() const {
-        return std::string("; undo the change, or ") +
+        return std::string("; give the rows their former tenants, or ") +
                (record_.is_active ? "end this capture with --remove and " : "") +
-               "start one with another prefix" + former_options();
+               "capture the table with another prefix" + former_options();
     }
 
     const capture_facts& facts_;

@@ -136,7 +136,7 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
                        continues_column(db, earlier, plan);
         if (!is_continued)
             return "the capture '" + earlier.stream + "' of " + earlier.table +
-                   " has filled them from another table or column";
+                   " may have filled them from another table or column";
     }
     // An export has the streams, but no record of their capture.
     if (is_continued || !db.compare_rows(plan, comparison_depth::tenants).have_most_moved())
