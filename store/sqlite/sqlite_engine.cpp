@@ -377,6 +377,7 @@ private:
         tell.foreign_commit = [this] { watcher_.poke(); };
         tell.rests = [this] { watcher_.poke(); };
         tell.wal_has_pages = [this](int pages) { checkpointer_.log_has_pages(pages); };
+        tell.disk_full = [this] { static_cast<void>(space_.spend()); };
         return tell;
     }
 

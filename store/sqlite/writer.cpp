@@ -210,6 +210,7 @@ std::exception_ptr writer::recover(const error& fault) noexcept {
     const bool is_passing = fault.which() == errc::busy || fault.which() == errc::full;
     // A connection that met an I/O fault is not trusted again; the next turn opens another.
     if (!is_usable || !is_passing) transaction_.reset();
+    if (fault.which() == errc::full) tell_.disk_full();
     health_.bad(fault, fault.detail());
     return std::make_exception_ptr(fault);
 }

@@ -67,8 +67,10 @@ export class SqliteSession {
   #errors = "";
   #marks = 0;
 
-  constructor(path) {
-    this.#child = spawn("sqlite3", ["-batch", path], { stdio: ["pipe", "pipe", "pipe"] });
+  /** `under` is a command that runs sqlite3, such as nsenter. */
+  constructor(path, under = []) {
+    const [command, ...args] = [...under, "sqlite3", "-batch", path];
+    this.#child = spawn(command, args, { stdio: ["pipe", "pipe", "pipe"] });
     this.ended = new Promise((resolve) => this.#child.once("close", resolve));
     let rest = "";
     this.#child.stdout.setEncoding("utf8");

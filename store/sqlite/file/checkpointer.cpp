@@ -50,6 +50,7 @@ checkpointer::checkpointer(
 )
     : settings_(settings), log_path_(settings.path + "-wal"), wal_bytes_max_(wal_bytes_max),
       files_(files), space_(space), observer_(observer), trouble_(observer) {
+    look_after_space(); // The disk may be full already.
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -126,11 +127,13 @@ void checkpointer::look_after_log(bool is_idle) {
     log.size = file_size(log_path_);
     log.settled_size = settled_size_;
     log.is_idle = is_idle;
-    if (next_checkpoint(log, limits) == checkpoint_kind::none) return;
+    // On a full disk, even a small log must be copied before publishing can resume.
+    if (next_checkpoint(log, limits) == checkpoint_kind::none && !space_.is_missing()) return;
 
     const auto started_at = clock::now();
     const progress passed = checkpoint(checkpoint_kind::passive);
     warn_about_long_read(passed, started_at);
+    is_log_blocked_ = !passed.is_done;
     log.used = passed.log_bytes;
     const auto next = next_checkpoint(log, limits);
     bool is_settled = passed.is_done && next == checkpoint_kind::none;
@@ -166,10 +169,14 @@ void checkpointer::warn_about_long_read(const progress& passive, clock::time_poi
 }
 
 void checkpointer::look_after_space() {
-    if (!space_.needs_look()) return;
+    if (!std::exchange(is_log_blocked_, false) && !space_.is_missing()) return;
     open();
-    const auto free_pages = static_cast<std::uint64_t>(db_->integer_of("PRAGMA freelist_count"));
-    space_.look(free_pages * page_bytes_);
+    const auto bytes_of = [this](const char* pragma) {
+        return static_cast<std::uint64_t>(db_->integer_of(pragma)) * page_bytes_;
+    };
+    const std::uint64_t total = bytes_of("PRAGMA page_count");
+    const std::uint64_t stored = std::min<std::uint64_t>(total, file_size(settings_.path));
+    space_.update(bytes_of("PRAGMA freelist_count"), total - stored);
 }
 
 // Costs no system call while nobody commits.

@@ -68,7 +68,8 @@ private:
 
     log_pages sampled_log_; // Replaced as soon as all of its pages have been copied.
     std::chrono::steady_clock::time_point sampled_at_;
-    bool has_warned_ = false; // Since the log last restarted.
+    bool is_log_blocked_ = false; // A reader has prevented the last checkpoint from finishing.
+    bool has_warned_ = false;     // Since the log last restarted.
 
     std::mutex mutex_;
     std::condition_variable changed_;

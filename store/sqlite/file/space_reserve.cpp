@@ -3,6 +3,7 @@
 #include "store/sqlite/file/file_rights.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #ifdef __linux__
@@ -17,10 +18,11 @@ namespace {
 // A checkpoint is due each 4 MiB of the log, and a group may add its own to that.
 constexpr std::uint64_t reserve_bytes_max = std::uint64_t{16} << 20;
 
-std::uint64_t bytes_left_beside(const std::string& path) noexcept {
+/// Returns zeros if the file system does not respond.
+std::filesystem::space_info disk_of(const std::string& path) noexcept {
     std::error_code failed;
     const auto space = std::filesystem::space(path, failed);
-    return failed ? 0 : space.available;
+    return failed ? std::filesystem::space_info{} : space;
 }
 
 } // namespace
@@ -30,19 +32,19 @@ std::uint64_t bytes_left_beside(const std::string& path) noexcept {
 space_reserve::space_reserve(const std::string& path, store_observer& observer)
     : observer_(observer), path_(path) {
     descriptor_ = ::open(folder_of_file(path).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    size_ = std::min(reserve_bytes_max, bytes_left_beside(path) / 4);
-    is_held_ = take();
-    if (!is_held_) size_ = 0; // This file system cannot do it.
+    if (descriptor_ < 0) return;
+    const auto disk = disk_of(path);
+    size_ = std::min<std::uint64_t>(reserve_bytes_max, disk.capacity / 4);
+    is_held_ = size_ > 0 && disk.available >= size_ && allocate();
 }
 
 space_reserve::~space_reserve() {
     if (descriptor_ >= 0) ::close(descriptor_);
 }
 
-bool space_reserve::take() noexcept {
-    // Twice as much, so that a disk that is just full does not swing between the two.
-    if (descriptor_ < 0 || size_ == 0 || bytes_left_beside(path_) < 2 * size_) return false;
+bool space_reserve::allocate() noexcept {
     if (::fallocate(descriptor_, 0, 0, static_cast<off_t>(size_)) == 0) return true;
+    if (errno != ENOSPC && errno != EINTR) size_ = 0;
     give();
     return false;
 }
@@ -58,13 +60,18 @@ space_reserve::space_reserve(const std::string& path, store_observer& observer)
 
 space_reserve::~space_reserve() = default;
 
-bool space_reserve::take() noexcept {
+bool space_reserve::allocate() noexcept {
     return false;
 }
 
 void space_reserve::give() noexcept {}
 
 #endif
+
+// This requires twice the size, so that a nearly full disk does not alternate between two states.
+bool space_reserve::take() noexcept {
+    return size_ > 0 && disk_of(path_).available >= 2 * size_ + pending_bytes_ && allocate();
+}
 
 bool space_reserve::spend() {
     const std::lock_guard lock(mutex_);
@@ -79,19 +86,24 @@ bool space_reserve::spend() {
     if (!is_spent()) return;
     const std::lock_guard lock(mutex_);
     is_held_ = is_held_ || take();
-    if (!is_held_) throw error(errc::full, "no space is left on the disk for the store");
+    if (size_ > 0 && !is_held_)
+        throw error(errc::full, "no space is left on the disk for the store");
     tell(false);
 }
 
-bool space_reserve::needs_look() {
+bool space_reserve::is_missing() {
     const std::lock_guard lock(mutex_);
     return size_ > 0 && !is_held_;
 }
 
-void space_reserve::look(std::uint64_t free_bytes) {
+void space_reserve::update(std::uint64_t free_bytes, std::uint64_t pending_bytes) {
     const std::lock_guard lock(mutex_);
-    is_held_ = take();
-    tell(!is_held_ && free_bytes < size_);
+    pending_bytes_ = pending_bytes;
+    // Without room for a complete checkpoint, the log could never be reset, not even by a trim.
+    const bool is_short = pending_bytes > 0 && disk_of(path_).available < size_ + pending_bytes;
+    if (is_held_ && is_short) give();
+    is_held_ = is_held_ || take();
+    tell(size_ > 0 && !is_held_ && (is_short || free_bytes < size_));
 }
 
 void space_reserve::tell(bool is_spent) {

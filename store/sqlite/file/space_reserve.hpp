@@ -1,8 +1,8 @@
 #pragma once
-// Disk space for the hour when there is none: copying the log into the database needs some, and so
-// does a trim, which is what would help. It is held by a file without a name and given back when a
-// checkpoint finds the disk full. From then on publishes are refused, or they would use it up,
-// until the disk or the database itself has room again. Any thread.
+// Reserves disk space for trims and checkpoints in an unnamed file, and releases it when the disk
+// is full. Publishes are allowed only while the reserve is held, or while the database has as many
+// free bytes, so they never use the space that a trim needs. The size depends only on the disk's
+// capacity, so a restart does not change it. Any thread.
 
 #include "store/engine.hpp"
 
@@ -31,14 +31,15 @@ public:
         return is_spent_.load(std::memory_order_relaxed);
     }
 
-    /// Nothing is held now, though something should be.
-    [[nodiscard]] bool needs_look();
+    /// True if the reserve should be held, but is not.
+    [[nodiscard]] bool is_missing();
 
-    /// Takes the space back if the disk has it. Else publishing may go on within the database,
-    /// while that has as many free bytes.
-    void look(std::uint64_t free_bytes);
+    /// Releases or takes the reserve. `free_bytes` are unused in the database, and its file must
+    /// still grow by `pending_bytes` to take the pages of the log.
+    void update(std::uint64_t free_bytes, std::uint64_t pending_bytes);
 
 private:
+    [[nodiscard]] bool allocate() noexcept;
     [[nodiscard]] bool take() noexcept;
     void give() noexcept;
     void tell(bool is_spent);
@@ -48,7 +49,8 @@ private:
     std::atomic<bool> is_spent_{false};
     std::mutex mutex_; // Guards what follows.
     int descriptor_ = -1;
-    std::uint64_t size_ = 0;
+    std::uint64_t size_ = 0; // Zero if the file system cannot reserve space.
+    std::uint64_t pending_bytes_ = 0;
     bool is_held_ = false;
 };
 

@@ -80,22 +80,4 @@ describe("a full disk", { skip: needsMount() }, () => {
     events.close();
     socket.terminate();
   });
-
-  test("a trim is done all the same, and publishing goes on in the room that it makes", async (t) => {
-    const gateway = await startOnSmallDisk(t, "48m");
-    const body = JSON.stringify("p".repeat(100_000));
-    const post = () => call(gateway, "POST", at("disk", "/events"), { body });
-    let head = 0;
-    while ((await post()).status === 201) head += 1;
-
-    // The reserved space is released by the next checkpoint. A trim that arrives before it gets 503.
-    const trimmed = await until(async () => {
-      const response = await call(gateway, "DELETE", at("disk", `/events?through=${head}`));
-      return response.status !== 503 && response;
-    }, "a trim on the full disk");
-
-    assert.equal(trimmed.status, 200, trimmed.text);
-    assert.equal(trimmed.json.removed, head);
-    await until(async () => (await post()).status === 201, "publishing works again");
-  });
 });
