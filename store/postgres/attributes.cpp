@@ -40,7 +40,7 @@ awaitable<void> take_back(connection& db, std::exception_ptr refusal, deadline_t
 /// Begins the transaction, and makes or holds the stream.
 awaitable<void> claim_stream(connection& db, const amend_request& request, deadline_t deadline) {
     const bool is_new = request.expected_epoch.empty();
-    std::vector<query> pipeline = begin_patiently(deadline);
+    std::vector<query> pipeline = begin_write(deadline);
     pipeline.emplace_back(is_new ? claim_new : claim_known).text(request.append.stream);
     pipeline.emplace_back(queries::find_stream).text(request.append.stream);
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);

@@ -15,6 +15,9 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
+constexpr std::chrono::seconds blocking_lock_wait_max{30};
+constexpr std::chrono::seconds blocking_idle_max{60};
+
 /// Runs the loop until `work` ends, and calls `tick` after each `interval`. This is not a template,
 /// because each instantiation of co_spawn takes a second to compile.
 void block_on(
@@ -39,6 +42,16 @@ boost::asio::awaitable<void> assign_to(T& target, boost::asio::awaitable<T> work
     target = co_await std::move(work);
 }
 
+/// Restarts the server's timer for an idle transaction. The next statement reports a failure.
+void keep_transaction_open(boost::asio::io_context& loop, connection& db) {
+    if (!db.is_in_transaction()) return;
+    try {
+        block_on(loop, db.run_script(";", clock::now() + blocking_idle_max));
+    } catch (const postgres_fault&) {
+        db.abort();
+    }
+}
+
 /// False if the server would refuse the next connection for the same reason.
 bool is_worth_reconnecting(const postgres_fault& fault, const dsn& where) {
     const std::string& state = fault.sqlstate();
@@ -58,6 +71,10 @@ blocking_connection::blocking_connection(const std::string& url, std::chrono::se
     } catch (const postgres_fault& fault) {
         throw translate(fault);
     }
+    if (silence_max_ > 0s) return;
+    heartbeat_->start(blocking_idle_max / 6, [&loop = *loop_, &db = *raw_] {
+        keep_transaction_open(loop, db);
+    });
 }
 
 blocking_connection::blocking_connection(
@@ -100,9 +117,12 @@ void blocking_connection::connect_with_retries(deadline_t until, store_observer&
 }
 
 std::vector<result> blocking_connection::ask(std::vector<query> queries) {
+    const auto exclusive = heartbeat_->pause();
     try {
         std::vector<result> results;
-        block_on(*loop_, assign_to(results, raw_->exchange(std::move(queries), deadline())));
+        block_on(
+            *loop_, assign_to(results, raw_->exchange(std::move(queries), deadline(), limits()))
+        );
         return results;
     } catch (const postgres_fault& fault) {
         throw translate(fault);
@@ -112,7 +132,18 @@ std::vector<result> blocking_connection::ask(std::vector<query> queries) {
 result blocking_connection::ask(query statement) {
     std::vector<query> queries;
     queries.push_back(std::move(statement));
-    return std::move(ask(std::move(queries)).at(0));
+    if (!is_setup_ || raw_->is_in_transaction()) return std::move(ask(std::move(queries)).at(0));
+    // A start must outlast the locks of a migration. It waits in steps, so that the server still
+    // ends the wait of a killed process.
+    for (;;) {
+        const auto started = clock::now();
+        try {
+            return std::move(ask(queries).at(0));
+        } catch (const error& fault) {
+            if (fault.which() != errc::busy || clock::now() - started < blocking_lock_wait_max)
+                throw;
+        }
+    }
 }
 
 result
@@ -124,6 +155,7 @@ blocking_connection::ask(const std::string& sql, const std::vector<std::string>&
 }
 
 void blocking_connection::run_script(const std::string& sql, const std::function<void()>& tick) {
+    const auto exclusive = heartbeat_->pause();
     try {
         tick();
         block_on(*loop_, raw_->run_script(sql, deadline()), 200ms, tick);
@@ -133,17 +165,9 @@ void blocking_connection::run_script(const std::string& sql, const std::function
     }
 }
 
-void blocking_connection::begin(const std::string& mode) {
-    std::vector<query> queries;
-    queries.emplace_back("BEGIN " + mode);
-    queries.emplace_back("SELECT set_config('idle_in_transaction_session_timeout', $1, true), "
-                         "set_config('statement_timeout', '0', true), "
-                         "set_config('lock_timeout', '30s', true)");
-    queries.back().text(std::to_string(silence_max_.count()) + 's');
-    constexpr int has_transaction_timeout = 170000;
-    if (raw_->server_version() >= has_transaction_timeout)
-        queries.emplace_back("SET LOCAL transaction_timeout = 0");
-    ask(std::move(queries));
+bool blocking_connection::has_open_transaction() const {
+    const auto exclusive = heartbeat_->pause();
+    return !raw_->is_broken() && !raw_->is_overdue() && raw_->is_in_transaction();
 }
 
 void blocking_connection::interrupt() {
@@ -153,6 +177,13 @@ void blocking_connection::interrupt() {
 deadline_t blocking_connection::deadline() const noexcept {
     if (is_setup_) return deadline_t::max();
     return clock::now() + (silence_max_ > 0s ? silence_max_ : 24h);
+}
+
+time_limits blocking_connection::limits() const noexcept {
+    return {
+        .lock_wait = blocking_lock_wait_max,
+        .statement = silence_max_,
+        .idle = silence_max_ > 0s ? silence_max_ : blocking_idle_max};
 }
 
 error blocking_connection::refusal(errc code, const std::string& message) const {

@@ -1,8 +1,10 @@
 #pragma once
 // The blocking Postgres client, for startup and for the operator's commands. It runs a `connection`
 // on a private event loop in the caller's thread. Failures are thrown as store::error, with a
-// message that names the database and never contains the password.
+// message that names the database and never contains the password. The server ends a transaction
+// that ask() has begun if a lock takes 30 seconds, or if this process is silent for a minute.
 
+#include "store/postgres/heartbeat.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -19,7 +21,7 @@ class blocking_connection {
 public:
     /// Connects once, to read or write a store's contents. `silence_max` limits how long each side
     /// waits for the other. Counting a large table can be slow, and so can the reader of an export,
-    /// so with zero the client waits for a day and the server indefinitely.
+    /// so with zero the client waits for a day, and a heartbeat keeps its transactions open.
     explicit blocking_connection(const std::string& url, std::chrono::seconds silence_max = {});
 
     /// Connects for setup work, such as schema changes. It retries for `timeout` while the server
@@ -40,12 +42,16 @@ public:
         const std::string& sql, const std::function<void()>& tick = [] {}
     );
 
-    /// Begins a transaction without the server's own time limits. `mode` is the SQL after BEGIN.
-    void begin(const std::string& mode);
+    /// `mode` is the SQL after BEGIN.
+    void begin(const std::string& mode) { ask("BEGIN " + mode); }
+
+    /// False if the connection can no longer be used.
+    [[nodiscard]] bool has_open_transaction() const;
 
     /// Makes the current call and all later ones fail. Any thread can call it.
     void interrupt();
 
+    /// For setup connections, which have no heartbeat.
     [[nodiscard]] const connection& raw() const noexcept { return *raw_; }
 
     /// The role of a setup connection.
@@ -57,6 +63,7 @@ public:
 private:
     void connect_with_retries(deadline_t until, store_observer& observer);
     [[nodiscard]] deadline_t deadline() const noexcept;
+    [[nodiscard]] time_limits limits() const noexcept;
     [[nodiscard]] error translate(const postgres_fault& fault) const;
 
     std::unique_ptr<boost::asio::io_context> loop_ = std::make_unique<boost::asio::io_context>(1);
@@ -65,6 +72,7 @@ private:
     const bool is_setup_ = false;
     std::string user_;
     std::unique_ptr<connection> raw_;
+    std::unique_ptr<heartbeat> heartbeat_ = std::make_unique<heartbeat>();
 };
 
 } // namespace streamld::store::postgres

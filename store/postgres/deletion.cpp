@@ -28,7 +28,7 @@ delete_stream(connection& db, delete_request request, deadline_t deadline) {
     query call(delete_statement);
     call.text(request.stream).integer_or_null(request.expected_head);
     call.bytes(request.expected_epoch).boolean(request.guard_consumers);
-    const result rows = co_await write_patiently(db, std::move(call), deadline);
+    const result rows = co_await write_durably(db, std::move(call), deadline);
     const std::int64_t status = rows.integer(0, 0);
     if (status == 1) throw unknown_stream();
     deleted_life gone;

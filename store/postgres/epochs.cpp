@@ -20,7 +20,7 @@ constexpr const char* later_than_any = "18446744073709551615"; // The greatest t
 std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds patience) {
     silent_observer nobody;
     blocking_connection db(dsn::parse(url), patience, nobody);
-    db.run_script(queries::begin);
+    db.ask(queries::begin);
     db.run_script(queries::lock_epochs);
     const std::string prefix(renewed_epoch_prefix);
     const result count = db.ask(query_file("renew_epochs"), {later_than_any, prefix});

@@ -78,8 +78,9 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
             answers_for(group, results.at(results.size() - 2));
         co_return settle(std::move(members), answers);
     }
-    // A lock that was not given in time: all of them wait on.
-    if (fault->which() == errc::busy) co_return members;
+    // The publishes are tried again, unless a table lock has used up the whole time of the group.
+    const bool has_run_out = wait.count() == 0 && fault->is_lock_timeout();
+    if (fault->which() == errc::busy && !has_run_out) co_return members;
     if (members.size() > 1 && may_be_of_one(*fault)) {
         append_list held = co_await run_singly(db, std::move(members), wait);
         co_return held;

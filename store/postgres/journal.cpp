@@ -150,7 +150,7 @@ read_with_unplaced(connection& db, journal_request request, query select, deadli
 awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
     query call(place_statement);
     call.integer(placed_rows_max).boolean(waits).allow_prepare();
-    const result rows = co_await write_patiently(db, std::move(call), deadline);
+    const result rows = co_await write_durably(db, std::move(call), deadline);
     const std::int64_t placed = rows.integer(0, 0);
     if (placed < 0) co_return placing::hindered;
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;

@@ -49,7 +49,7 @@ boost::asio::awaitable<bool> save_pattern_consumer(
             OR ($3 = '' AND $4 = '' AND NOT EXISTS (
                 SELECT FROM streamld.pattern_consumer WHERE pattern = $1 AND name = $2)))");
     what.text(saved.pattern).text(saved.consumer).text(saved.position).text(expected);
-    const result rows = co_await write_patiently(db, std::move(what), deadline);
+    const result rows = co_await write_durably(db, std::move(what), deadline);
     co_return rows.boolean(0, 0);
 }
 

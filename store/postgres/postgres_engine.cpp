@@ -420,7 +420,7 @@ private:
     }
 
     awaitable<void> run_update(query change, deadline_t deadline) {
-        co_await lane_.run_write<&write_patiently>(deadline, std::move(change));
+        co_await lane_.run_write<&write_durably>(deadline, std::move(change));
     }
 
     awaitable<stream_info>

@@ -200,16 +200,10 @@ SET value = excluded.value)";
 // One renewal of the epochs at a time; whoever waited sees in the next statement what was done.
 inline constexpr const char* lock_epochs = "SELECT pg_advisory_xact_lock(1400130628, -2)";
 
-// For the transaction under way only. How long a statement may take is ours to say, whatever the
-// role's default is.
-inline constexpr const char* set_lock_timeout =
-    R"(
-SELECT set_config('lock_timeout', $1, true), set_config('statement_timeout', '0', true), streamld.require_schema())";
-
-// The same, and what await_stream and append_awaited go by.
+// Sets the stream for await_stream, and how long it and append_awaited may wait.
 inline constexpr const char* set_awaited_stream = R"(
-SELECT set_config('lock_timeout', $1, true), set_config('statement_timeout', '0', true),
-    set_config('streamld.append_wait', $1, true), set_config('streamld.awaited_stream', $2, true))";
+SELECT set_config('lock_timeout', $1, true), set_config('streamld.append_wait', $1, true),
+    set_config('streamld.awaited_stream', $2, true))";
 
 // Waits until no other transaction has the stream, and then holds it. Too late is no fault: the
 // server would log each one, and there may be several a second. Only where the stream is not there,

@@ -120,7 +120,7 @@ batch_pipeline
 begin_batch(const std::vector<retention_action>& actions, lock_policy locks, deadline_t deadline) {
     const bool waits = locks == lock_policy::wait;
     auto statements =
-        begin_patiently(waits ? deadline : std::chrono::steady_clock::now() + batch_lock_timeout);
+        begin_write(waits ? deadline : std::chrono::steady_clock::now() + batch_lock_timeout);
     statements.push_back(index_plans_query());
     column_arrays streams{type_oid::text, type_oid::text};
     for (const retention_action& action : actions) {

@@ -8,6 +8,7 @@
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
+#include "store/postgres/writes.hpp"
 
 #include <charconv>
 #include <thread>
@@ -99,7 +100,7 @@ std::string read_or_create_secret(blocking_connection& db) {
     if (!known.empty()) return known;
     try {
         // This does not wait for a lock or a standby, because the next start tries again.
-        db.run_script(queries::begin);
+        db.ask(queries::begin);
         db.run_script("SET LOCAL lock_timeout = '1s'; SET LOCAL synchronous_commit = local");
         db.ask(queries::save_secret, {new_secret()});
         db.run_script(queries::commit);
@@ -130,9 +131,8 @@ void report_captures(blocking_connection& db, store_observer& observer) {
     const capture_generation generation = capture_generation_of(db.ask(find_capture_generation));
     if (generation == capture_generation::none) return;
     try {
-        std::vector<query> pipeline;
-        pipeline.emplace_back(queries::begin);
-        pipeline.emplace_back(queries::set_lock_timeout).text("1000");
+        std::vector<query> pipeline =
+            begin_write(std::chrono::steady_clock::now() + std::chrono::seconds(1));
         pipeline.emplace_back(capture_queries_for(generation).status);
         pipeline.emplace_back(queries::commit);
         observer.captures_inspected(

@@ -98,7 +98,7 @@ void repair_sequences(blocking_connection& db) {
     constexpr const char* can_diagnose =
         "SELECT NOT pg_is_in_recovery() AND has_table_privilege('streamld.journal_head', 'SELECT')";
     if (!db.ask(can_diagnose).boolean(0, 0) || !needs_repair(db.ask(diagnosis_query()))) return;
-    db.run_script(queries::begin);
+    db.ask(queries::begin);
     db.run_script(repair_statement());
     db.run_script(queries::commit);
 }

@@ -47,6 +47,8 @@ public:
         loop().spawn(keep_deadline(shared_from_this()));
         std::vector<query> opening;
         opening.emplace_back(queries::begin);
+        // The transaction runs the application's statements, so it has the limits of the role.
+        opening.push_back(time_limits::restore_defaults(db_->server_version()));
         opening.emplace_back("SET LOCAL streamld.format = 2"); // See reject_format_1().
         co_await step(std::move(opening), "ROLLBACK");
         co_return nothing{};
@@ -142,7 +144,7 @@ private:
         std::optional<postgres_fault> fault;
         std::vector<result> results;
         try {
-            results = co_await db_->exchange(std::move(queries), deadline_, recovery);
+            results = co_await db_->exchange(std::move(queries), deadline_, std::nullopt, recovery);
         } catch (const postgres_fault& caught) {
             fault = caught;
         }

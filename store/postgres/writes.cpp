@@ -5,33 +5,13 @@
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 
-#include <algorithm>
-#include <iterator>
+#include <utility>
 
 namespace streamld::store::postgres {
 
 namespace {
 
 using boost::asio::awaitable;
-using clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
-
-// The server's limit comes before ours, so it can say why.
-constexpr milliseconds server_margin{20};
-
-/// How long the server may wait for a lock before this deadline.
-milliseconds lock_patience(deadline_t deadline) {
-    const auto left = std::chrono::duration_cast<milliseconds>(deadline - clock::now());
-    return std::max(left - server_margin, milliseconds{1});
-}
-
-std::vector<query> patiently(query what, deadline_t deadline) {
-    std::vector<query> pipeline = begin_patiently(deadline);
-    pipeline.back().allow_prepare();
-    pipeline.push_back(std::move(what));
-    pipeline.emplace_back(queries::commit);
-    return pipeline;
-}
 
 query trim_query(const trim_request& request) {
     query call(queries::trim);
@@ -43,16 +23,19 @@ query trim_query(const trim_request& request) {
 
 } // namespace
 
-std::vector<query> begin_patiently(deadline_t deadline) {
+std::vector<query> begin_write(deadline_t deadline) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(queries::set_lock_timeout)
-        .text(std::to_string(lock_patience(deadline).count()));
+    pipeline.emplace_back("SELECT set_config('lock_timeout', $1, true), streamld.require_schema()")
+        .text(std::to_string(time_limits::until(deadline).lock_wait.count()))
+        .allow_prepare();
     return pipeline;
 }
 
-awaitable<result> write_patiently(connection& db, query what, deadline_t deadline) {
-    auto pipeline = patiently(std::move(what), deadline);
+awaitable<result> write_durably(connection& db, query what, deadline_t deadline) {
+    std::vector<query> pipeline = begin_write(deadline);
+    pipeline.push_back(std::move(what));
+    pipeline.emplace_back(queries::commit);
     std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
     co_return std::move(results.at(2));
 }
@@ -91,9 +74,7 @@ save_outcome save_outcome_of(const result& rows) {
 awaitable<engine::created> create_stream(connection& db, std::string stream, deadline_t deadline) {
     query call(queries::create_stream);
     call.text(stream);
-    auto pipeline = patiently(std::move(call), deadline);
-    const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
-    const result& rows = results.at(2);
+    const result rows = co_await write_durably(db, std::move(call), deadline);
     engine::created created;
     created.is_new = rows.boolean(0, 0);
     created.info.stream = std::move(stream);
@@ -104,25 +85,24 @@ awaitable<engine::created> create_stream(connection& db, std::string stream, dea
 awaitable<save_outcome> save_offset(
     connection& db, std::string stream, std::string consumer, offset_t offset, deadline_t deadline
 ) {
-    auto pipeline = patiently(save_offset_query(stream, consumer, offset), deadline);
-    const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
-    co_return save_outcome_of(results.at(2));
+    query call = save_offset_query(stream, consumer, offset);
+    const result rows = co_await write_durably(db, std::move(call), deadline);
+    co_return save_outcome_of(rows);
 }
 
 awaitable<nothing>
 forget_consumer(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
     query call(queries::forget_consumer);
     call.text(stream).text(consumer);
-    auto pipeline = patiently(std::move(call), deadline);
-    const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
-    if (results.at(2).integer(0, 0) == 0) throw unknown_stream();
+    const result rows = co_await write_durably(db, std::move(call), deadline);
+    if (rows.integer(0, 0) == 0) throw unknown_stream();
     co_return nothing{};
 }
 
 awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t deadline) {
     query behind(queries::consumers_below);
     behind.text(request.stream).integer(request.through);
-    std::vector<query> pipeline = begin_patiently(deadline);
+    std::vector<query> pipeline = begin_write(deadline);
     if (!request.dry_run) delete_superseded_expiries(pipeline, request);
     const std::size_t trim_index = pipeline.size();
     pipeline.push_back(trim_query(request));
@@ -149,8 +129,7 @@ awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t de
 
 awaitable<nothing> touch_probe(connection& db, deadline_t deadline) {
     query touch(queries::touch_probe);
-    auto pipeline = patiently(std::move(touch), deadline);
-    co_await db.exchange(std::move(pipeline), deadline);
+    co_await write_durably(db, std::move(touch), deadline);
     co_return nothing{};
 }
 

@@ -13,11 +13,12 @@
 
 namespace streamld::store::postgres {
 
-/// Two statements that begin a transaction which waits for locks no longer than the caller does.
-[[nodiscard]] std::vector<query> begin_patiently(deadline_t deadline);
+/// Returns two statements that begin a transaction, and fail if the schema is incomplete. Its waits
+/// for locks end before the deadline, so that the caller knows that nothing was stored.
+[[nodiscard]] std::vector<query> begin_write(deadline_t deadline);
 
-/// One statement as such a transaction.
-boost::asio::awaitable<result> write_patiently(connection& db, query what, deadline_t deadline);
+/// Runs one statement in such a transaction.
+boost::asio::awaitable<result> write_durably(connection& db, query what, deadline_t deadline);
 
 /// Runs a write that can safely be repeated, in a transaction that does not wait for a standby.
 boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until);

@@ -231,7 +231,7 @@ public:
     }
 
     journal_page journal() override {
-        if (use_ != carrier_use::reading && db_.raw().is_in_transaction())
+        if (use_ != carrier_use::reading && db_.has_open_transaction())
             db_.ask(
                 {query("SELECT pg_advisory_xact_lock(1400130628, -3)"),
                  query("SELECT streamld.assign_positions(2147483647, true)")}
@@ -322,7 +322,7 @@ public:
     void commit() override { db_.ask(query("COMMIT")); }
 
     void roll_back() override {
-        if (!db_.raw().is_broken() && db_.raw().is_in_transaction()) db_.ask(query("ROLLBACK"));
+        if (db_.has_open_transaction()) db_.ask(query("ROLLBACK"));
     }
 
 private:

@@ -181,7 +181,7 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     has_captures_ = has_captures_ && !captures_.empty();
     if (!needs_inspection) co_return;
 
-    std::vector<query> pipeline = begin_patiently(until);
+    std::vector<query> pipeline = begin_write(until);
     pipeline.emplace_back("SELECT streamld.capture_inspect()");
     pipeline.emplace_back(queries::commit);
     co_await db.exchange(std::move(pipeline), until);
@@ -202,8 +202,7 @@ void capture_relay::note_unknown_growth() noexcept {
 boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) {
     if (grown_.empty() && !may_all_have_grown_) co_return;
     const auto until = clock::now() + relay_timeout;
-    std::vector<query> pipeline = begin_patiently(until);
-    pipeline.back().allow_prepare();
+    std::vector<query> pipeline = begin_write(until);
     const std::vector<std::string> names(grown_.begin(), grown_.end());
     pipeline
         .emplace_back("SELECT streamld.capture_check_heads(nullif(ARRAY(SELECT "
@@ -226,7 +225,7 @@ boost::asio::awaitable<void> capture_relay::check_queue(connection& db) {
     const auto started = clock::now();
     if (started < next_queue_check_) co_return;
     const auto until = started + relay_timeout;
-    std::vector<query> pipeline = begin_patiently(until);
+    std::vector<query> pipeline = begin_write(until);
     pipeline.emplace_back("SELECT streamld.capture_check_queue()");
     pipeline.emplace_back(queries::commit);
     const auto schedule_next = [&] {
@@ -248,8 +247,7 @@ boost::asio::awaitable<void> capture_relay::check_queue(connection& db) {
 /// Returns true if the capture may have more queued changes.
 boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string stream) {
     const auto until = clock::now() + relay_timeout;
-    std::vector<query> pipeline = begin_patiently(until);
-    pipeline.back().allow_prepare();
+    std::vector<query> pipeline = begin_write(until);
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
     pipeline.emplace_back(capture_queries_for(generation_).publish)
         .text(stream)

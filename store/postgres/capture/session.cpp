@@ -1,5 +1,6 @@
 #include "store/postgres/capture/session.hpp"
 
+#include "store/postgres/queries.hpp"
 #include "store/postgres/schema.hpp"
 
 #include <thread>
@@ -12,13 +13,6 @@ constexpr std::chrono::milliseconds blocking_lock_timeout{100};
 constexpr std::chrono::milliseconds blocking_lock_pause{400}; // Writers run freely meanwhile.
 constexpr std::chrono::seconds capture_lock_patience{30};
 constexpr std::chrono::milliseconds command_connect_timeout{10'000};
-
-// A comparison can take long, so it does not take the lock of begin_schema_change. Behind a
-// pooler, the session can have another client's synchronous_commit.
-constexpr const char* begin_capture_work = R"(
-BEGIN ISOLATION LEVEL READ COMMITTED;
-SET LOCAL synchronous_commit TO DEFAULT;
-SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout'))";
 
 } // namespace
 
@@ -43,11 +37,17 @@ void capture_session::change_schema(const std::function<void()>& work) {
 }
 
 bool capture_session::try_change_schema(const std::function<void()>& work) {
-    return try_transaction(begin_schema_change, blocking_lock_timeout, work);
+    db_.run_script(
+        std::string(begin_schema_change) +
+        "SET LOCAL lock_timeout = " + std::to_string(blocking_lock_timeout.count())
+    );
+    return try_commit(work);
 }
 
+// A comparison can take long, so it does not take the lock of begin_schema_change.
 void capture_session::transact(const std::function<void()>& work) {
-    if (!try_transaction(begin_capture_work, capture_lock_patience, work)) throw_locked();
+    db_.ask(queries::begin);
+    if (!try_commit(work)) throw_locked();
 }
 
 result capture_session::ask_in_transaction(
@@ -58,14 +58,9 @@ result capture_session::ask_in_transaction(
     return rows;
 }
 
-bool capture_session::try_transaction(
-    const char* begin, std::chrono::milliseconds lock_timeout, const std::function<void()>& work
-) {
+bool capture_session::try_commit(const std::function<void()>& work) {
     // In a gateway, only the relay appends, because it waits for the check for a restore.
-    db_.run_script(
-        std::string(begin) + ";\nSET LOCAL lock_timeout = " + std::to_string(lock_timeout.count()) +
-        (options_.is_gateway ? ";\nSET LOCAL streamld.queue_only = on" : "")
-    );
+    if (options_.is_gateway) db_.run_script("SET LOCAL streamld.queue_only = on");
     try {
         work();
     } catch (const capture_changed&) {

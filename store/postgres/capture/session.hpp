@@ -28,16 +28,14 @@ public:
     /// Makes one attempt, and returns false if a lock was not available in time.
     bool try_change_schema(const std::function<void()>& work);
 
-    /// Runs a transaction whose locks block no writer. It has no time limit.
+    /// Runs a transaction whose locks block no writer. Its statements can take any time.
     void transact(const std::function<void()>& work);
     result
     ask_in_transaction(const std::string& sql, const std::vector<std::string>& parameters = {});
 
 private:
-    /// Returns false if a lock was not available in time.
-    bool try_transaction(
-        const char* begin, std::chrono::milliseconds lock_timeout, const std::function<void()>& work
-    );
+    /// Runs `work` in the open transaction. Returns false if a lock was not available in time.
+    bool try_commit(const std::function<void()>& work);
     [[noreturn]] void throw_locked() const;
 
     silent_observer nobody_;

@@ -20,6 +20,14 @@ constexpr const char* own_durability = "SET LOCAL synchronous_commit TO DEFAULT"
 // Only a warning reveals that the wait for a synchronous standby was cancelled.
 constexpr const char* own_warnings = "SET LOCAL client_min_messages TO warning";
 
+// Behind a pooler, the session is shared, and its process differs from the one that the pooler has
+// announced. The TCP settings end the session within 30 seconds if this machine vanishes.
+constexpr const char* configure_own_session = R"(
+SELECT set_config('client_min_messages', 'warning', false), set_config('tcp_user_timeout', '30s', false),
+    set_config('tcp_keepalives_idle', '15', false), set_config('tcp_keepalives_interval', '5', false),
+    set_config('tcp_keepalives_count', '3', false)
+WHERE pg_backend_pid() = $1)";
+
 /// The same transaction, writing as the role may by default: a pooler's session can have another
 /// client's default_transaction_read_only. Its second answer is nobody's.
 std::vector<query> as_role_may_write(std::vector<query> transaction) {
@@ -55,11 +63,7 @@ connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadli
             "0A000",
             "the database's encoding is " + encoding + ", not UTF8"
         );
-    // Behind a pooler the session is not ours alone, and neither is its process the one that the
-    // pooler told us.
-    query claim_session(
-        "SELECT set_config('client_min_messages', 'warning', false) WHERE pg_backend_pid() = $1"
-    );
+    query claim_session(configure_own_session);
     claim_session.small(opened->backend_pid());
     try {
         const result own = co_await ask(*opened, std::move(claim_session), deadline);
@@ -75,7 +79,36 @@ connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadli
 }
 
 asio::awaitable<std::vector<result>>
-connection::exchange(std::vector<query> queries, deadline_t deadline, const char* recovery) {
+connection::exchange(std::vector<query> queries, deadline_t deadline) {
+    time_limits limits = time_limits::until(deadline);
+    if (!may_share_session_) {
+        const std::chrono::milliseconds needed =
+            std::chrono::ceil<std::chrono::seconds>(limits.statement);
+        limits = time_limits::within(std::max(needed, session_limit_));
+        limits.is_local = false;
+    }
+    return exchange(std::move(queries), deadline, limits);
+}
+
+std::vector<query>
+connection::settings_for(bool is_begin, const std::optional<time_limits>& limits) const {
+    std::vector<query> settings;
+    const bool needs_limits = limits && (limits->is_local || limits->statement != session_limit_);
+    if (needs_limits && !is_in_transaction())
+        settings.push_back(limits->to_query(server_version()));
+    if (is_begin && may_share_session_) {
+        settings.emplace_back(own_durability);
+        settings.emplace_back(own_warnings);
+    }
+    return settings;
+}
+
+asio::awaitable<std::vector<result>> connection::exchange(
+    std::vector<query> queries,
+    deadline_t deadline,
+    std::optional<time_limits> limits,
+    const char* recovery
+) {
     pipeline_->require_unbroken();
     if (std::chrono::steady_clock::now() >= deadline)
         throw postgres_fault(
@@ -84,26 +117,35 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
     answers got;
     const bool is_commit = !queries.empty() && queries.back().sql() == "COMMIT";
     const bool is_begin = !queries.empty() && queries.front().sql().starts_with("BEGIN");
-    const bool must_set_durability = is_begin && may_share_session_;
-    if (must_set_durability) {
-        queries.emplace(queries.begin() + 1, own_durability);
-        queries.emplace(queries.begin() + 2, own_warnings);
-    }
+    const std::vector<query> settings = settings_for(is_begin, limits);
+    const auto remove_settings = [&](auto& list) {
+        const auto first = list.begin() + (is_begin ? 1 : 0);
+        list.erase(first, first + std::ssize(settings));
+    };
+    queries.insert(queries.begin() + (is_begin ? 1 : 0), settings.begin(), settings.end());
+    // A statement that has started just before the deadline can still use its whole limit.
+    const deadline_t statements_end = limits && deadline < deadline_t::max() - limits->statement
+                                          ? deadline + limits->statement
+                                          : deadline;
+    const deadline_t keep_until = is_commit ? deadline_t::max() : statements_end;
     if (is_begin && is_commit && std::ranges::any_of(queries, &query::may_prepare)) {
         queries.front().allow_prepare();
         queries.back().allow_prepare();
     }
     for (const query& next : queries)
         if (!may_share_session_ && pipeline_->should_prepare(next))
-            co_await pipeline_->prepare(next, deadline);
+            co_await pipeline_->prepare(next, settings, deadline, statements_end);
     pipeline_->send(queries);
-    co_await pipeline_->collect(got, deadline, is_commit);
+    co_await pipeline_->collect(got, deadline, keep_until);
     if (!may_share_session_ && lacks_prepared_statement(got, queries)) {
         may_share_session_ = true;
         pipeline_->stop_preparing();
         if (pipeline_->is_in_failed_transaction())
             co_await pipeline_->recover("ROLLBACK", deadline);
-        std::vector<result> retried = co_await exchange(std::move(queries), deadline, recovery);
+        remove_settings(queries);
+        if (limits) limits->is_local = true;
+        std::vector<result> retried =
+            co_await exchange(std::move(queries), deadline, limits, recovery);
         co_return retried;
     }
     const bool is_read_only = got.fault && got.fault->sqlstate() == "25006";
@@ -112,14 +154,17 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
         pipeline_->require_unbroken();
         answers again;
         pipeline_->send(as_role_may_write(std::move(queries)));
-        co_await pipeline_->collect(again, deadline, is_commit);
+        co_await pipeline_->collect(again, deadline, keep_until);
         // A standby refuses already the beginning.
         const bool is_standby = again.fault && again.results.empty();
         if (!is_standby) got = std::move(again);
         if (!got.fault) got.results.erase(got.results.begin() + 1);
     }
-    if (must_set_durability && !got.fault)
-        got.results.erase(got.results.begin() + 1, got.results.begin() + 3);
+    if (!got.fault) remove_settings(got.results);
+    // A rollback also reverts the settings of the session.
+    const bool has_committed = !got.fault && !is_in_transaction();
+    if (has_committed && !settings.empty() && limits && !limits->is_local)
+        session_limit_ = limits->statement;
     if (pipeline_->take_unconfirmed() && !got.fault) got.fault.emplace(unconfirmed_commit());
     if (!got.fault) co_return std::move(got.results);
     if (got.fault->ends_connection()) {
@@ -154,8 +199,8 @@ bool connection::is_overdue() const noexcept {
     return pipeline_->is_overdue();
 }
 
-bool connection::has_answered() const noexcept {
-    return pipeline_->has_answer();
+bool connection::may_close() const noexcept {
+    return pipeline_->may_close();
 }
 
 bool connection::is_in_transaction() const noexcept {

@@ -12,6 +12,7 @@
 #include "store/postgres/libpq/fault.hpp"
 #include "store/postgres/libpq/query.hpp"
 #include "store/postgres/libpq/result.hpp"
+#include "store/postgres/libpq/time_limits.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -38,19 +39,29 @@ public:
     connection(boost::asio::any_io_executor loop, raw_connection made);
     connection(const connection&) = delete;
     connection& operator=(const connection&) = delete;
-    /// Closes at once; the server rolls back and, from version 14, stops the statement. Nothing
-    /// else cancels one, since libpq's PQcancel would block the loop.
+    /// Closes at once. The server rolls back when it notices that, at the latest at a time limit.
+    /// Nothing cancels a statement earlier, because libpq's PQcancel would block the loop.
     ~connection();
 
-    /// Sends the queries as one pipeline and waits for every answer. If one fails, those behind it
-    /// are not run; a transaction left open in its failed state is ended with `recovery`; then the
-    /// first fault is thrown. If the deadline passes or the connection breaks, the connection is
-    /// broken and whether the queries took effect is not known (errc::unavailable). A deadline that
-    /// has passed already sends nothing and breaks nothing (errc::busy, SQLSTATE 57014).
-    /// Queries that end with a COMMIT leave the connection overdue in place of broken. A commit
-    /// that no standby has confirmed, where the server should wait for one, is a fault.
+    /// Sends the queries as one pipeline, and waits for all results. Their transaction has time
+    /// limits. Behind a pooler, they follow from the deadline, and cost a statement. A session of
+    /// its own keeps those of the longest deadline so far.
+    ///
+    /// If a query fails, the later ones do not run, the transaction is rolled back, and the fault
+    /// is thrown. So is a commit that a synchronous standby has not confirmed. If the connection
+    /// breaks or becomes overdue, the outcome is unknown (errc::unavailable). If the deadline has
+    /// already passed, nothing is sent (errc::busy, SQLSTATE 57014).
     boost::asio::awaitable<std::vector<result>>
-    exchange(std::vector<query> queries, deadline_t deadline, const char* recovery = "ROLLBACK");
+    exchange(std::vector<query> queries, deadline_t deadline);
+
+    /// The same, with other limits or none. They apply only if the queries begin a transaction,
+    /// explicitly or not. `recovery` ends a failed transaction.
+    boost::asio::awaitable<std::vector<result>> exchange(
+        std::vector<query> queries,
+        deadline_t deadline,
+        std::optional<time_limits> limits,
+        const char* recovery = "ROLLBACK"
+    );
 
     /// Runs any number of statements outside pipeline mode, and discards their results. Unlike
     /// exchange(), it does not roll back a failed transaction, or report an unconfirmed commit.
@@ -69,12 +80,13 @@ public:
     /// Looks, without waiting, whether the server has closed an idle connection.
     [[nodiscard]] bool is_alive() noexcept;
 
-    /// The server still works on a commit that nobody waits for any more. It may wait for a standby
-    /// for as long as that is away, and keeps the session even if we close it.
+    /// The deadline of a commit, or of a statement with a limit, has passed. The connection cannot
+    /// be used again. Closing it would not end the session, so it still counts as one.
     [[nodiscard]] bool is_overdue() const noexcept;
 
-    /// An overdue connection may be closed now.
-    [[nodiscard]] bool has_answered() const noexcept;
+    /// True if the server has responded to an overdue connection, or should have enforced its limit
+    /// by now. A commit can wait for a standby indefinitely.
+    [[nodiscard]] bool may_close() const noexcept;
 
     [[nodiscard]] bool is_in_transaction() const noexcept;
     [[nodiscard]] int backend_pid() const noexcept;
@@ -87,8 +99,12 @@ public:
     void abort() noexcept;
 
 private:
+    [[nodiscard]] std::vector<query>
+    settings_for(bool is_begin, const std::optional<time_limits>& limits) const;
+
     std::unique_ptr<pipeline> pipeline_;
-    bool may_share_session_ = true; // By way of a pooler.
+    std::chrono::milliseconds session_limit_{0}; // For a statement, if the session has limits.
+    bool may_share_session_ = true;              // By way of a pooler.
 };
 
 /// A statement without parameters or a caller that needs only one answer.

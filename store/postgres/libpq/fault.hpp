@@ -42,6 +42,13 @@ public:
     /// The server takes no more connections; those that there are work on.
     [[nodiscard]] bool is_full_server() const noexcept { return sqlstate_ == "53300"; }
 
+    /// A time limit or an administrator has canceled the statement.
+    [[nodiscard]] bool is_timeout() const noexcept {
+        return is_lock_timeout() || sqlstate_ == "57014";
+    }
+
+    [[nodiscard]] bool is_lock_timeout() const noexcept { return sqlstate_ == "55P03"; }
+
 private:
     friend postgres_fault fault_of(const pg_result& failed);
 

@@ -16,6 +16,7 @@ struct free_notification {
     void operator()(PGnotify* raw) const noexcept { PQfreemem(raw); }
 };
 
+constexpr const char* late_statement = "no response to a statement";
 constexpr const char* late_commit =
     "a commit is still in progress, possibly waiting for a standby to confirm it";
 
@@ -104,7 +105,14 @@ bool pipeline::should_prepare(const query& next) const {
     return is_preparing_ && next.may_prepare() && !prepared_names_.contains(next.sql());
 }
 
-asio::awaitable<void> pipeline::prepare(const query& next, deadline_t deadline) {
+asio::awaitable<void> pipeline::prepare(
+    const query& next,
+    const std::vector<query>& settings,
+    deadline_t deadline,
+    deadline_t keep_until
+) {
+    for (const query& setting : settings)
+        send(setting);
     // Even in a session that an undetected pooler shares, a name stands for only one statement.
     const std::string name = "streamld_" + std::to_string(std::hash<std::string>()(next.sql()));
     const std::vector<Oid> types = parameter_types(next);
@@ -113,7 +121,8 @@ asio::awaitable<void> pipeline::prepare(const query& next, deadline_t deadline) 
     ));
     require_sent(PQpipelineSync(raw_.get()));
     answers got;
-    co_await collect(got, deadline, false);
+    co_await collect(got, deadline, keep_until);
+    if (got.fault && got.fault->is_timeout()) throw postgres_fault(*got.fault);
     if (got.fault)
         stop_preparing();
     else
@@ -193,7 +202,8 @@ postgres_fault pipeline::lost(const std::string& words) {
 
 void pipeline::require_unbroken() const {
     if (is_broken()) throw postgres_fault(*broken_by_);
-    if (is_overdue_) throw lost(late_commit);
+    if (is_overdue())
+        throw lost(overdue_until_ == deadline_t::max() ? late_commit : late_statement);
 }
 
 bool pipeline::looks_alive() noexcept {
@@ -207,8 +217,8 @@ bool pipeline::looks_alive() noexcept {
     return !is_broken();
 }
 
-bool pipeline::has_answer() const noexcept {
-    if (is_broken()) return true;
+bool pipeline::may_close() const noexcept {
+    if (is_broken() || overdue_until_ <= std::chrono::steady_clock::now()) return true;
     pollfd socket{PQsocket(raw_.get()), POLLIN, 0};
     return ::poll(&socket, 1, 0) != 0;
 }
@@ -230,7 +240,7 @@ std::string pipeline::server_encoding() const {
 
 // While it writes it reads too: a server that cannot get rid of its answers takes no more
 // questions.
-asio::awaitable<void> pipeline::collect(answers& to, deadline_t deadline, bool is_commit) {
+asio::awaitable<void> pipeline::collect(answers& to, deadline_t deadline, deadline_t keep_until) {
     for (;;) {
         // A failure to write shows up as one to read, behind what the server had to say.
         const bool is_flushed = PQflush(raw_.get()) != 1;
@@ -244,12 +254,13 @@ asio::awaitable<void> pipeline::collect(answers& to, deadline_t deadline, bool i
             const auto wanted = is_flushed ? interest::read : interest::both;
             const bool is_in_time = co_await watch_.wait(wanted, deadline);
             require_unbroken(); // By abort().
-            if (!is_in_time && is_commit) {
-                is_overdue_ = true;
+            // The server would wait forever for the rest of an incomplete request.
+            if (!is_in_time && is_flushed && keep_until > deadline) {
+                overdue_until_ = keep_until;
                 watch_.release(); // An armed wait would keep the loop from ending.
-                throw lost(late_commit);
+            } else if (!is_in_time) {
+                break_off(lost(late_statement));
             }
-            if (!is_in_time) break_off(lost("no response to a statement"));
             require_unbroken();
         }
         const bool is_open = read();
@@ -266,7 +277,7 @@ asio::awaitable<void> pipeline::run_script(std::string sql, deadline_t deadline)
     require_sent(PQexitPipelineMode(raw_.get()));
     require_sent(PQsendQuery(raw_.get(), sql.c_str()));
     answers got;
-    co_await collect(got, deadline, false);
+    co_await collect(got, deadline);
     require_sent(PQenterPipelineMode(raw_.get()));
     is_unconfirmed_ = false; // The next exchange must not take the warning for its own.
     if (got.fault) throw postgres_fault(*got.fault);
@@ -278,7 +289,7 @@ asio::awaitable<void> pipeline::recover(std::string statement, deadline_t deadli
     answers ignored;
     try {
         send(queries);
-        co_await collect(ignored, deadline, false);
+        co_await collect(ignored, deadline);
     } catch (const postgres_fault&) {
         // The connection is broken now; the fault that is being recovered from says more.
     }

@@ -37,15 +37,22 @@ public:
     void send(const std::vector<query>& queries);
 
     /// Writes, and reads until the synchronisation point. Throws if the connection ends before; a
-    /// statement's fault is in the answers. `is_commit`: past the deadline the connection is left
-    /// open, overdue, since the server may go on with it whatever we do.
-    boost::asio::awaitable<void> collect(answers& to, deadline_t deadline, bool is_commit);
+    /// statement's fault is in the answers. If the deadline passes and `keep_until` is later, the
+    /// connection is overdue until then, instead of broken.
+    boost::asio::awaitable<void>
+    collect(answers& to, deadline_t deadline, deadline_t keep_until = {});
 
     [[nodiscard]] bool should_prepare(const query& next) const;
 
     /// Takes a round trip, after which send() uses the prepared statement. If the server refuses,
-    /// the connection stops preparing.
-    boost::asio::awaitable<void> prepare(const query& next, deadline_t deadline);
+    /// the connection stops preparing. Preparing can wait for a lock, so `settings` run first, and
+    /// a timeout is thrown.
+    boost::asio::awaitable<void> prepare(
+        const query& next,
+        const std::vector<query>& settings,
+        deadline_t deadline,
+        deadline_t keep_until
+    );
 
     /// From now on, every statement is sent as text.
     void stop_preparing() noexcept;
@@ -71,10 +78,10 @@ public:
 
     [[nodiscard]] bool looks_alive() noexcept;
 
-    [[nodiscard]] bool is_overdue() const noexcept { return is_overdue_; }
+    [[nodiscard]] bool is_overdue() const noexcept { return overdue_until_.has_value(); }
 
-    /// There is something to read, or the end.
-    [[nodiscard]] bool has_answer() const noexcept;
+    /// See connection::may_close().
+    [[nodiscard]] bool may_close() const noexcept;
 
     /// True once, if a commit's wait for a standby was cancelled since the last call.
     [[nodiscard]] bool take_unconfirmed() noexcept { return std::exchange(is_unconfirmed_, false); }
@@ -106,8 +113,8 @@ private:
     std::optional<postgres_fault> broken_by_;
     std::map<std::string, std::string> prepared_names_; // By SQL text.
     std::string last_info_;
+    std::optional<deadline_t> overdue_until_;
     bool is_preparing_ = true;
-    bool is_overdue_ = false;
     bool is_unconfirmed_ = false;
 };
 

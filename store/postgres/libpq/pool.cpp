@@ -202,7 +202,7 @@ void pool::offer_seats() noexcept {
 
 void pool::forget_answered() noexcept {
     const auto answered = std::erase_if(overdue_, [](const std::unique_ptr<connection>& each) {
-        return each->has_answered();
+        return each->may_close();
     });
     if (answered > 0) offer_seats();
 }

@@ -91,7 +91,7 @@ public:
     }
 
     /// Lets the connection keep the statement prepared. Its text and parameter types must be
-    /// constant, and its pipeline must be one whole transaction, because it may be sent twice.
+    /// constant, and its pipeline must begin the transaction, because it may be sent twice.
     query& allow_prepare() & noexcept {
         may_prepare_ = true;
         return *this;

@@ -22,6 +22,7 @@ using streamld::store::errc;
 using streamld::store::postgres::connection;
 using streamld::store::postgres::postgres_fault;
 using streamld::store::postgres::query;
+using streamld::store::postgres::time_limits;
 using streamld::tests::expect_backend_gone;
 using streamld::tests::plain_postgres;
 using streamld::tests::postgres_session;
@@ -76,7 +77,7 @@ BOOST_AUTO_TEST_CASE(transaction_commits_once_if_the_session_loses_its_prepared_
     session.ask(query("CREATE TABLE t (n int)"));
     for (const int value : {1, 10})
         BOOST_TEST(session.exchange(prepared_insert(value)).size() == 3U);
-    BOOST_TEST(prepared_count(session) == 3); // With BEGIN and COMMIT.
+    BOOST_TEST(prepared_count(session) == 4); // With BEGIN, the limits and COMMIT.
 
     session.ask(query("DEALLOCATE ALL"));
     for (const int value : {100, 1000})
@@ -195,27 +196,102 @@ BOOST_AUTO_TEST_CASE(large_questions_and_answers_pass_each_other) {
     BOOST_TEST((results[1].bytes(0, 0) == large));
 }
 
-// ---------------------------------------------------------------- the end of a connection
+// ---------------------------------------------------------------- time limits
 
-BOOST_AUTO_TEST_CASE(deadline_breaks_the_connection_and_the_server_stops) {
+BOOST_AUTO_TEST_CASE(server_ends_the_wait_for_a_lock_even_while_it_prepares) {
+    postgres_session session;
+    plain_postgres holder(session.url());
+    holder.run("CREATE TABLE t (n int)");
+    holder.run("BEGIN; LOCK TABLE t");
+    const time_limits limits{.lock_wait = milliseconds(50)};
+    const auto is_lock_timeout = [](const postgres_fault& fault) {
+        return fault.is_lock_timeout();
+    };
+
+    for (const auto& queries : {statements({"TABLE t"}), prepared_insert(1)})
+        BOOST_CHECK_EXCEPTION(
+            session.loop.await(session.db().exchange(queries, soon(), limits)),
+            postgres_fault,
+            is_lock_timeout
+        );
+
+    holder.run("COMMIT");
+    session.exchange(prepared_insert(1));
+    BOOST_TEST(prepared_count(session) == 4);
+}
+
+BOOST_AUTO_TEST_CASE(server_ends_a_statement_at_its_deadline) {
     postgres_session session;
     plain_postgres observer(session.url());
-    const int pid = session.db().backend_pid();
-    const bool server_checks_clients = session.db().server_version() >= 140000;
-    const auto began = steady_clock::now();
+    const std::string pid = std::to_string(session.db().backend_pid());
+    const std::string count_running =
+        "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND pid = " + pid;
 
     const auto fault =
-        session.fault_of(statements({"SELECT pg_sleep(60)"}), "ROLLBACK", within(seconds(1)));
+        session.fault_of(statements({"SELECT pg_sleep(600)"}), "ROLLBACK", within(seconds(1)));
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->sqlstate().empty());
-    BOOST_TEST(session.db().is_broken());
-    BOOST_TEST((steady_clock::now() - began < seconds(25)));
-    if (!server_checks_clients) return;
-    expect_backend_gone(session.loop, observer, pid);
-    BOOST_TEST((steady_clock::now() - began < seconds(50)));
+    BOOST_TEST(!session.db().is_broken()); // So the server cannot have noticed a disconnect.
+    session.loop.until([&] { return observer.value(count_running) == "0"; });
 }
+
+BOOST_AUTO_TEST_CASE(overdue_connection_stays_open_until_the_server_responds) {
+    postgres_session session;
+    plain_postgres holder(session.url());
+    holder.run("SELECT pg_advisory_lock(1)");
+    const time_limits limits{.statement = seconds(600)};
+    const auto wait = statements({"SELECT pg_advisory_xact_lock(1)"});
+
+    BOOST_CHECK_THROW(
+        session.loop.await(session.db().exchange(wait, within(seconds(1)), limits)), postgres_fault
+    );
+
+    BOOST_TEST(session.db().is_overdue());
+    BOOST_TEST(!session.db().may_close());
+    holder.run("SELECT pg_advisory_unlock(1)");
+    session.loop.until([&] { return session.db().may_close(); });
+}
+
+BOOST_AUTO_TEST_CASE(server_ends_an_abandoned_transaction) {
+    postgres_session session;
+    plain_postgres observer(session.url());
+
+    BOOST_TEST(!session.fault_of(statements({"BEGIN"}), "ROLLBACK", within(seconds(2))));
+
+    expect_backend_gone(session.loop, observer, session.db().backend_pid());
+}
+
+BOOST_AUTO_TEST_CASE(own_session_keeps_the_limits_of_its_longest_deadline) {
+    postgres_session session;
+    const auto limit_for = [&](seconds timeout) {
+        const auto show = statements({"SHOW statement_timeout"});
+        return session.loop.await(session.db().exchange(show, within(timeout))).at(0).text(0, 0);
+    };
+    const auto failing = statements({"SELECT 1/0"});
+
+    BOOST_CHECK_THROW(
+        session.loop.await(session.db().exchange(failing, within(seconds(600)))), postgres_fault
+    );
+    const std::string raised = limit_for(seconds(590));
+
+    BOOST_TEST(std::stoi(raised) > 500); // The rollback has not left the former limit in place.
+    BOOST_TEST(limit_for(seconds(30)) == raised);
+}
+
+BOOST_AUTO_TEST_CASE(transaction_can_return_to_the_limits_of_the_role) {
+    postgres_session session;
+    const query count_limits(
+        "SELECT count(*) FROM pg_settings WHERE setting <> reset_val AND name IN "
+        "('lock_timeout', 'statement_timeout', 'idle_in_transaction_session_timeout')"
+    );
+    const query restore = time_limits::restore_defaults(session.db().server_version());
+
+    BOOST_TEST(session.exchange({restore, count_limits}).at(1).integer(0, 0) == 0);
+    BOOST_TEST(session.ask(count_limits).integer(0, 0) == 3);
+}
+
+// ---------------------------------------------------------------- the end of a connection
 
 BOOST_AUTO_TEST_CASE(deadline_in_the_past_sends_nothing) {
     postgres_session session;

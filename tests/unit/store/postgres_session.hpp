@@ -64,7 +64,8 @@ public:
         store::deadline_t deadline = soon()
     ) {
         try {
-            loop.await(db_->exchange(std::move(queries), deadline, recovery));
+            const auto limits = store::postgres::time_limits::until(deadline);
+            loop.await(db_->exchange(std::move(queries), deadline, limits, recovery));
         } catch (const store::postgres::postgres_fault& fault) {
             return fault;
         }
