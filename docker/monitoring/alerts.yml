@@ -12,6 +12,25 @@ groups:
           summary: "Gateway {{ $labels.instance }} is not responding"
           description: Check the gateway's log and restart it. Subscribers reconnect automatically.
 
+      # These two cover all problems of /streamld/status, except those that have their own alert below.
+      - alert: StreamldReportsAnError
+        expr: |
+          streamld_problems{severity="error",
+            type!~"capture-stale|login-keys-.*|revocations-(missing|outdated)|(mirror|replica)-.*"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Gateway {{ $labels.instance }} reports the problem {{ $labels.type }}"
+          description: The gateway's dashboard and `streamld doctor` show the cause and the remedy.
+
+      - alert: StreamldReportsAWarning
+        expr: streamld_problems{severity="warning", type!~"capture-problem|login-keys-.*|replica-.*"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Gateway {{ $labels.instance }} reports the problem {{ $labels.type }}"
+          description: The gateway's dashboard and `streamld doctor` show the cause and the remedy.
+
       - alert: StreamldRefusesPublishes
         expr: rate(streamld_publishes_failed_total[5m]) > 0
         for: 5m
@@ -101,14 +120,6 @@ groups:
         annotations:
           summary: "Gateway {{ $labels.instance }} is using more than 80% of its file descriptors"
           description: Raise LimitNOFILE, or add a gateway. At the limit, the gateway refuses connections.
-
-      - alert: StreamldStreamIsHeld
-        expr: streamld_store_held_streams > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "An open Postgres transaction is blocking publishes"
-          description: The gateway's log has the process ID of the Postgres session. Commit or end its transaction.
 
       - alert: StreamldLooksByPolling
         expr: streamld_store_wakes_by_polling == 1

@@ -4,6 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/services/watched_streams.hpp"
+#include "api/status_checks.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
 #include "mirror/status.hpp"
@@ -86,6 +87,7 @@ answer_t tell_metrics(exchange& request) {
     std::string text = request.shared.metrics_text([&request](std::string_view stream) {
         return request.rights.may(auth::right::subscribe, stream);
     });
+    text += problem_metrics(request.shared);
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

@@ -1,10 +1,12 @@
 #include "api/status_checks.hpp"
 
+#include "api/incident_problems.hpp"
 #include "auth/policy.hpp"
 #include "base/split.hpp"
+#include "metrics/metric_writer.hpp"
 #include "mirror/status.hpp"
 #include "schemas/schema_registry.hpp"
-#include "store/errors.hpp"
+#include "store/health.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -12,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 namespace streamld::api {
 
@@ -29,22 +32,6 @@ constexpr std::uint64_t mirror_lag_warning_events = 1000;
 
 std::string count_with_noun(std::uint64_t count, const std::string& noun) {
     return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
-
-status_problem store_problem(store::errc cause) {
-    status_problem found{
-        .type = "store-unavailable",
-        .description = "the store cannot be reached or written",
-        .remedy = "check that the database is running and not locked, and read the gateway's log",
-    };
-    if (cause == store::errc::full) {
-        found.description = "the store has no space left";
-        found.remedy = "free disk space, and set retention rules";
-    } else if (cause == store::errc::corrupt || cause == store::errc::foreign) {
-        found.description = "the store is damaged, or was moved or replaced";
-        found.remedy = "read the gateway's log, and run `streamld verify`";
-    }
-    return found;
 }
 
 void add_replica_problems(status_problems& found, const store::replica_figures& replica) {
@@ -235,11 +222,11 @@ status_problem slow_store_problem() {
     };
 }
 
-} // namespace
-
-boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights) {
-    // These checks use only the gateway's memory, so they also work while the store is unavailable.
+/// These checks use only the gateway's memory, so they also work while the store is unavailable.
+status_problems known_problems(shared_services& shared, const access& rights) {
     status_problems found;
+    if (store::store_health* const health = store::health_of(shared.engine))
+        found = incident_problems(health->incidents().current(), rights);
     const auto replica = shared.engine.figures().replica;
     if (replica) add_replica_problems(found, *replica);
     if (shared.mirroring != nullptr) add_mirror_problems(found, *shared.mirroring);
@@ -249,22 +236,57 @@ boost::asio::awaitable<gateway_status> check_status(shared_services& shared, con
     add_revocation_problems(found, shared.authenticator);
     add_capture_problems(found, shared.fanout.captures(), rights);
     add_schema_problems(found, shared.schema_rules, rights);
+    return found;
+}
 
-    bool is_available = false;
+} // namespace
+
+std::string problem_metrics(shared_services& shared) {
+    // A healthy gateway has these series too, so that queries for either severity have a result.
+    std::map<std::pair<std::string_view, status_severity>, std::uint64_t> counts{
+        {{store_unavailable_problem, status_severity::error}, 0},
+        {{retention_delayed_problem, status_severity::warning}, 0}};
+    for (const status_problem& problem : known_problems(shared, access()))
+        ++counts[{problem.type, problem.severity}];
+    metric_writer out;
+    out.family(
+        "problems",
+        "gauge",
+        "Current problems of each type, as /streamld/status lists them. It includes the streams "
+        "that the token may not read, but not the problems that only a request to that path "
+        "detects."
+    );
+    for (const auto& [kind, count] : counts)
+        out.sample(
+            label("type", kind.first) + ',' + label("severity", name_of(kind.second)), count
+        );
+    return out.take();
+}
+
+boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights) {
+    status_problems found = known_problems(shared, rights);
+    const auto is_failing = [&] {
+        return !found.empty() && found.front().type == store_unavailable_problem;
+    };
+    bool has_probed = false;
     try {
-        const auto deadline = std::chrono::steady_clock::now() + status_store_timeout;
-        co_await shared.engine.probe(deadline);
-        is_available = true;
-        co_await add_consumer_problems(found, shared.sampler, rights);
+        if (!is_failing()) {
+            const auto deadline = std::chrono::steady_clock::now() + status_store_timeout;
+            co_await shared.engine.probe(deadline);
+            has_probed = true;
+            co_await add_consumer_problems(found, shared.sampler, rights);
+        }
     } catch (const store::error& failure) {
+        const store::diagnosis cause{failure};
         found.insert(
-            found.begin(), is_available ? slow_store_problem() : store_problem(failure.which())
+            found.begin(),
+            has_probed ? slow_store_problem() : store_problem("the store is unavailable", cause)
         );
     }
 
     gateway_status status;
-    status.store_state = replica ? "read-only" : "writable";
-    if (!is_available) status.store_state = "unavailable";
+    status.store_state = shared.engine.figures().replica ? "read-only" : "writable";
+    if (is_failing()) status.store_state = "unavailable";
     status.has_more_problems = found.size() > status_problems_max;
     for (const status_severity severity : severities_worst_first)
         for (const status_problem& each : found)

@@ -14,6 +14,11 @@ namespace streamld::api {
 
 enum class status_severity { error, warning, info };
 
+[[nodiscard]] constexpr std::string_view name_of(status_severity severity) noexcept {
+    if (severity == status_severity::error) return "error";
+    return severity == status_severity::warning ? "warning" : "info";
+}
+
 /// The texts start in lowercase and have no final period, like the details of errors.
 struct status_problem {
     std::string_view type;
@@ -32,5 +37,8 @@ struct gateway_status {
 
 /// A failure of the store is part of the result, and is not thrown.
 boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights);
+
+/// Counts the problems as Prometheus text. It does not use the store.
+[[nodiscard]] std::string problem_metrics(shared_services& shared);
 
 } // namespace streamld::api

@@ -12,13 +12,12 @@ namespace streamld::api {
 namespace {
 
 std::string status_problems_json(const gateway_status& status) {
-    constexpr std::string_view severities[] = {"error", "warning", "info"};
     std::string list = "[";
     for (const status_problem& each : status.problems) {
         if (list.size() > 1) list += ',';
         json_object entry(list);
         entry.text("type", each.type)
-            .text("severity", severities[static_cast<std::size_t>(each.severity)])
+            .text("severity", name_of(each.severity))
             .text("description", to_valid_utf8(each.description)) // It can quote an invalid key.
             .text("remedy", each.remedy);
         if (!each.stream.empty()) entry.text("stream", each.stream);

@@ -114,8 +114,8 @@ setting_group store_settings() {
             ),
             number_setting(
                 "postgres-connections",
-                "Maximum number of Postgres connections for reads. The gateway opens up to 10 more "
-                "for writes and notifications.",
+                "Maximum number of Postgres connections that read history at the same time. The "
+                "gateway opens up to 10 more for live events, writes and notifications.",
                 {1, 1000},
                 [](auto& all) -> auto& { return all.store.postgres.connections_max; }
             ),

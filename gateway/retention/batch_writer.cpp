@@ -16,10 +16,9 @@ namespace {
 // An older decision is discarded, because its rule may have changed.
 constexpr std::chrono::milliseconds decision_lifetime{1500};
 constexpr std::chrono::milliseconds skipped_interval{500};
-// A wait occupies a connection that readers need, so a pause follows each one that fails.
+// A wait occupies a connection that other writes need, so a pause follows each one that fails.
 constexpr std::chrono::seconds failed_wait_pause{2};
 constexpr int batch_failures_max = 10; // Enough to isolate one stream of a full batch.
-constexpr int unlogged_failed_waits = 5;
 
 bool is_stale(const planned_action& planned) {
     return std::chrono::steady_clock::now() > planned.decided_at + decision_lifetime;
@@ -30,6 +29,7 @@ bool is_stale(const planned_action& planned) {
 batch_writer::batch_writer(
     boost::asio::io_context& loop,
     store::retention_store& store,
+    store::incident_list& incidents,
     fanout& readers,
     rule_registry& registry,
     agenda& retries
@@ -39,7 +39,8 @@ batch_writer::batch_writer(
           {"retention", "cannot apply a retention rule, will retry", skipped_interval},
           [this] { return wait_for_skipped(); }
       ),
-      store_(store), readers_(readers), registry_(registry), retries_(retries) {}
+      store_(store), incidents_(incidents), readers_(readers), registry_(registry),
+      retries_(retries) {}
 
 /// One stream can fail a transaction, for example through a user's trigger. A failed batch is
 /// therefore split at random, so that no other stream fails with it every time.
@@ -85,14 +86,12 @@ boost::asio::awaitable<void> batch_writer::wait_for_skipped() {
         try {
             const std::span<planned_action> single(&planned, 1);
             co_await commit(single, store::lock_policy::wait);
-            failed_waits_ = 0;
         } catch (const store::error& fault) {
             ++failures_;
             paused_until_ = clock::now() + failed_wait_pause;
-            if (++failed_waits_ > unlogged_failed_waits)
-                warning_.happened(
-                    "retention", "cannot apply a retention rule, will retry: " + fault.detail()
-                );
+            incidents_.note_failure({store::work_kind::retention}, fault);
+            incidents_.request_check({store::work_kind::stream_lock, planned.action.expected.stream}
+            );
         }
     }
 }

@@ -6,6 +6,7 @@
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"
 #include "retention/rule_registry.hpp"
+#include "store/incident_list.hpp"
 #include "store/retention_store.hpp"
 
 #include <random>
@@ -30,6 +31,7 @@ public:
     batch_writer(
         boost::asio::io_context& loop,
         store::retention_store& store,
+        store::incident_list& incidents,
         fanout& readers,
         rule_registry& registry,
         agenda& retries
@@ -47,14 +49,13 @@ private:
     void skip(const planned_action& planned);
 
     store::retention_store& store_;
+    store::incident_list& incidents_;
     fanout& readers_;
     rule_registry& registry_;
     agenda& retries_;
     std::vector<planned_action> skipped_; // Since the background task's last round.
     clock::time_point paused_until_;
     std::uint64_t failures_ = 0;
-    int failed_waits_ = 0; // In a row.
-    log::frequent_warning warning_;
     std::minstd_rand random_{std::random_device()()};
 };
 

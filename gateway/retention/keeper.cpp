@@ -2,7 +2,7 @@
 
 #include "base/moment.hpp"
 #include "retention/rule_metrics.hpp"
-#include "store/errors.hpp"
+#include "store/health.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -17,7 +17,7 @@ constexpr std::chrono::seconds round_time{1};
 constexpr std::size_t polled_streams_max = 500; // For each round and condition.
 constexpr std::int64_t unreadable_pause_ms = 5000;
 constexpr std::size_t labelled_rules_max = 100;
-constexpr int quiet_failures_max = 5; // The store tells of a short outage by itself.
+constexpr std::int64_t tolerated_delay_ms = 10'000;
 
 agenda all_due_at(agenda old, std::int64_t now) {
     agenda anew;
@@ -60,9 +60,10 @@ keeper::keeper(
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
-      store_(store::retention_store_of(engine)), protected_stream_(std::move(protected_stream)),
-      registry_(registry), leases_(leases), lookout_(engine, registry, leases, due_),
-      survey_(store_), leadership_(store_), writer_(loop, store_, readers, registry, retries_) {}
+      store_(store::retention_store_of(engine)), incidents_(store::health_of(engine)->incidents()),
+      protected_stream_(std::move(protected_stream)), registry_(registry), leases_(leases),
+      lookout_(engine, registry, leases, due_), survey_(store_), leadership_(store_),
+      writer_(loop, store_, incidents_, readers, registry, retries_) {}
 
 void keeper::start() {
     periodic_task::start();
@@ -94,19 +95,20 @@ boost::asio::awaitable<void> keeper::run_round() {
         if (registry_.configured()->is_applied) {
             co_await find_due_streams();
             co_await process_due_streams();
+            if (due_.next_at() < now_ - tolerated_delay_ms)
+                incidents_.note_failure(
+                    {store::work_kind::retention},
+                    store::error(store::errc::busy, "more streams are due than the store can trim")
+                );
         } else {
             registry_.note_unknown_changes(); // In case a reload enables the rules again.
             registry_.want_commits(false);
             co_await leadership_.release();
         }
-        failed_rounds_ = 0;
     } catch (const store::error& fault) {
         ++failures_;
         const bool has_rules = lookout_.has_rules() || !registry_.configured()->rules.empty();
-        if (++failed_rounds_ > quiet_failures_max && has_rules)
-            warning_.happened(
-                "retention", "cannot apply a retention rule, will retry: " + fault.detail()
-            );
+        if (has_rules) incidents_.note_failure({store::work_kind::retention}, fault);
     } catch (const std::exception&) {
         ++failures_;
         report();

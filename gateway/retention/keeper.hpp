@@ -3,7 +3,6 @@
 // their rules again, and only then writes. A rule therefore never removes an event that was
 // published after the rule was changed. One per process, on the main thread's loop.
 
-#include "base/frequent_warning.hpp"
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"
 #include "retention/batch_writer.hpp"
@@ -48,6 +47,7 @@ private:
     void report();
 
     store::retention_store& store_;
+    store::incident_list& incidents_;
     const std::string protected_stream_;
     rule_registry& registry_;
     const lease_registry& leases_;
@@ -62,8 +62,6 @@ private:
     std::size_t batch_size_ = batch_streams_max;
     std::int64_t now_ = 0; // When the round began, in milliseconds since 1970.
     std::uint64_t failures_ = 0;
-    log::frequent_warning warning_;
-    int failed_rounds_ = 0; // In a row.
 };
 
 } // namespace streamld::retention

@@ -6,6 +6,7 @@
 #include "schemas/schema_watch.hpp"
 #include "server/capture_repairer.hpp"
 #include "server/connection_budget.hpp"
+#include "server/health_monitor.hpp"
 #include "server/memory_watch.hpp"
 #include "server/mirror_thread.hpp"
 #include "server/revocation_follower.hpp"
@@ -28,7 +29,7 @@ std::unique_ptr<net::tls_identity> read_identity(const net::tls_files& files) {
 }
 
 /// SQLite commits all that waits at once. With Postgres each call takes one of the connections that
-/// readers need, also while it waits for a stream's lock.
+/// other writes need, also while it waits for a stream's lock.
 std::size_t calls_for_mirror(const config& settings) {
     constexpr std::size_t in_one_commit = 32;
     if (!store::is_postgres_url(settings.store_url)) return in_one_commit;
@@ -55,19 +56,19 @@ gateway::gateway(
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
       listener_(fanout_, rules_, revocation_watch(settings, who_.revocations())),
       engine_(open_store(settings, listener_)),
-      watched_(*engine_, settings.metrics_streams), services_{
-                                                        .engine = *engine_,
-                                                        .fanout = fanout_,
-                                                        .authenticator = who_,
-                                                        .retention_rules = rules_,
-                                                        .schema_rules = schemas_,
-                                                        .appends = appends_,
-                                                        .watched = watched_,
-                                                        .metrics_text =
-                                                            [this](const metrics_filter& filter) {
-                                                                return metrics_text(filter);
-                                                            },
-                                                    } {
+      watched_(
+          store::with_priority(*engine_, store::read_priority::service), settings.metrics_streams
+      ),
+      services_{
+          .engine = *engine_,
+          .fanout = fanout_,
+          .authenticator = who_,
+          .retention_rules = rules_,
+          .schema_rules = schemas_,
+          .appends = appends_,
+          .watched = watched_,
+          .metrics_text = [this](const metrics_filter& filter) { return metrics_text(filter); },
+      } {
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
@@ -81,7 +82,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     constexpr service_options writer{.writes = true};
     constexpr service_options until_exit{.runs_in_drain = true};
     constexpr service_options writer_until_exit{.writes = true, .runs_in_drain = true};
-    store::engine& engine = *engine_;
+    store::engine& engine = services_.service_engine;
     retention::lease_registry& leases = services_.leases;
     service_list& list = background_;
 
@@ -98,6 +99,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     );
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<threaded_service<journal_follower&>>(until_exit, services_.journal);
+    list.add<health_monitor>({}, loop, *store::health_of(engine));
     list.add<memory_watch>(until_exit, loop, services_.limits.gate);
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);
     if (!settings.mirror.upstream.empty()) {

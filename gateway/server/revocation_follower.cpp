@@ -44,9 +44,9 @@ const char* remedy_for_missing_revocations(const mirror::status* mirroring) {
 revocation_follower::revocation_follower(
     boost::asio::io_context& loop, api::shared_services& services, std::string stream
 )
-    : loop_(loop), engine_(services.engine), stream_(std::move(stream)),
+    : loop_(loop), engine_(services.live_engine), stream_(std::move(stream)),
       list_(*services.authenticator.revocations()), mirroring_(services.mirroring),
-      rule_(engine_, services.retention_rules, stream_),
+      rule_(services.service_engine, services.retention_rules, stream_),
       rule_task_(
           loop,
           {"auth", "cannot set the retention rule of the revocations", revocation_rule_interval},

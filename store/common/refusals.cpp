@@ -44,6 +44,12 @@ error too_many_waiting() {
     return error(errc::busy, "too many publishes are waiting");
 }
 
+error stream_locked() {
+    return error(
+        errc::busy, "another transaction has locked the stream and did not release it in time"
+    );
+}
+
 error too_late() {
     return error(errc::busy, "the deadline passed while the write was queued");
 }

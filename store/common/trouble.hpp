@@ -12,12 +12,15 @@ namespace streamld::store {
 
 class trouble_report {
 public:
+    /// `recovery` is the message for the end, and must be a literal.
     /// `reminder`: how long a trouble that is raised again and again stays without another word.
     /// Empty: for ever.
-    explicit trouble_report(
-        store_observer& observer, std::optional<std::chrono::milliseconds> reminder = {}
+    trouble_report(
+        store_observer& observer,
+        const char* recovery,
+        std::optional<std::chrono::milliseconds> reminder = {}
     ) noexcept
-        : observer_(&observer), reminder_(reminder) {}
+        : observer_(&observer), recovery_(recovery), reminder_(reminder) {}
 
     void raise(const error& fault) noexcept { raise(fault, fault.detail()); }
 
@@ -38,11 +41,12 @@ public:
     void clear() noexcept {
         if (!current_.failed()) return;
         current_ = {};
-        observer_->trouble(current_, "the store has recovered");
+        observer_->trouble(current_, recovery_);
     }
 
 private:
     store_observer* observer_;
+    const char* recovery_;
     std::optional<std::chrono::milliseconds> reminder_;
     boost::system::error_code current_;
     std::chrono::steady_clock::time_point began_at_{};

@@ -3,6 +3,8 @@
 #include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
 #include "store/errors.hpp"
+#include "store/health.hpp"
+#include "store/read_priority.hpp"
 #include "store/retention_store.hpp"
 
 namespace streamld::store {
@@ -272,19 +274,49 @@ public:
 
     [[nodiscard]] engine& inner() const noexcept { return *inner_; }
 
+    void add_views() {
+        auto* const prioritized = dynamic_cast<prioritized_engine*>(inner_.get());
+        if (prioritized == nullptr) return;
+        for (const read_priority priority : {read_priority::live, read_priority::service})
+            views_[priority] =
+                std::make_unique<validating_engine>(prioritized->make_view(priority));
+    }
+
+    [[nodiscard]] engine& view(read_priority priority) {
+        const auto found = views_.find(priority);
+        return found != views_.end() ? *found->second : *this;
+    }
+
 private:
     std::unique_ptr<engine> inner_;
+    std::map<read_priority, std::unique_ptr<validating_engine>> views_;
 };
+
+template <class Interface>
+Interface* inner_interface(engine& opened) noexcept {
+    const auto* const wrapper = dynamic_cast<validating_engine*>(&opened);
+    return wrapper ? dynamic_cast<Interface*>(&wrapper->inner()) : nullptr;
+}
 
 } // namespace
 
 std::unique_ptr<engine> with_validation(std::unique_ptr<engine> inner) {
-    return std::make_unique<validating_engine>(std::move(inner));
+    auto wrapper = std::make_unique<validating_engine>(std::move(inner));
+    wrapper->add_views();
+    return wrapper;
+}
+
+engine& with_priority(engine& opened, read_priority priority) {
+    auto* const wrapper = dynamic_cast<validating_engine*>(&opened);
+    return wrapper ? wrapper->view(priority) : opened;
+}
+
+store_health* health_of(engine& opened) noexcept {
+    return inner_interface<store_health>(opened);
 }
 
 retention_store& retention_store_of(engine& opened) {
-    const auto* const wrapper = dynamic_cast<validating_engine*>(&opened);
-    auto* const found = wrapper ? dynamic_cast<retention_store*>(&wrapper->inner()) : nullptr;
+    auto* const found = inner_interface<retention_store>(opened);
     if (found == nullptr)
         throw error(errc::unavailable, "this engine cannot apply retention rules");
     return *found;

@@ -31,6 +31,11 @@ bool write_health::is_known_good() const {
     return true;
 }
 
+bool write_health::is_failing() const {
+    const std::lock_guard lock(mutex_);
+    return fault_ != nullptr;
+}
+
 void write_health::note(std::exception_ptr fault) noexcept {
     const std::lock_guard lock(mutex_);
     at_ = std::chrono::steady_clock::now();

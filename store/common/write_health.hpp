@@ -10,7 +10,8 @@ namespace streamld::store {
 
 class write_health {
 public:
-    explicit write_health(store_observer& observer) noexcept : trouble_(observer) {}
+    write_health(store_observer& observer, const char* recovery) noexcept
+        : trouble_(observer, recovery) {}
 
     // The thread that writes.
 
@@ -22,6 +23,9 @@ public:
     /// True if a write succeeded within the last second, false if there was none. Throws what the
     /// last one failed with. Any thread.
     [[nodiscard]] bool is_known_good() const;
+
+    /// True if the last write has failed, however long ago. Any thread.
+    [[nodiscard]] bool is_failing() const;
 
 private:
     void note(std::exception_ptr fault) noexcept;

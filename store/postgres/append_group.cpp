@@ -232,10 +232,18 @@ std::optional<query> append_one_query(const std::vector<const checked_append*>& 
     return call;
 }
 
-query append_awaited_query(const std::vector<const checked_append*>& group) {
+std::vector<query> awaited_append_queries(
+    const std::vector<const checked_append*>& group, std::chrono::milliseconds wait
+) {
+    std::vector<query> statements;
+    statements.emplace_back(queries::set_awaited_stream)
+        .text(std::to_string(wait.count()))
+        .text(group.front()->request.stream);
+    statements.emplace_back(queries::await_stream);
     query call(queries::append_awaited);
     add_group(call, group);
-    return with_expiries(std::move(call), group);
+    statements.push_back(with_expiries(std::move(call), group));
+    return statements;
 }
 
 std::vector<append_answer> answers_of(const result& rows) {

@@ -45,8 +45,11 @@ append_query(const std::vector<const checked_append*>& group, std::chrono::milli
 [[nodiscard]] std::optional<query> append_one_query(const std::vector<const checked_append*>& group
 );
 
-/// Waits as queries::await_stream, which goes before it, has left it to do.
-[[nodiscard]] query append_awaited_query(const std::vector<const checked_append*>& group);
+/// As append_query() for publishes to one stream, but the server does not log a wait that times
+/// out. The last statement returns the answers.
+[[nodiscard]] std::vector<query> awaited_append_queries(
+    const std::vector<const checked_append*>& group, std::chrono::milliseconds wait
+);
 
 /// One for each row. Publishes to one stream that have no condition share a row.
 [[nodiscard]] std::vector<append_answer> answers_of(const result& rows);

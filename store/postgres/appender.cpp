@@ -20,15 +20,15 @@ constexpr std::chrono::milliseconds reconnect_pause{50};
 
 appender::appender(
     engine_loop& loop,
-    pools from,
+    pool& connections,
     const open_options& options,
-    store_observer& observer,
     write_health& health,
+    incident_list& incidents,
     group_commit::actions what
 )
-    : loop_(loop), options_(options), health_(health), writers_(from.writers),
+    : loop_(loop), options_(options), health_(health), pool_(connections),
       commit_(health, std::move(what)), changed_(loop.executor()), expiring_(loop.executor()),
-      held_(loop, from.waiters, from.background, observer, health, commit_, options_) {}
+      held_(loop, connections, incidents, health, commit_, options_) {}
 
 void appender::start() {
     loop_.spawn(serve_groups());
@@ -171,7 +171,7 @@ boost::asio::awaitable<lease> appender::writer() {
     lease db;
     std::optional<postgres_fault> fault;
     try {
-        db = co_await writers_.acquire(clock::now() + connect_patience);
+        db = co_await pool_.acquire(workload::publish, clock::now() + connect_patience);
     } catch (const postgres_fault& caught) {
         fault = caught;
     } catch (const error&) {

@@ -18,18 +18,12 @@ namespace streamld::store::postgres {
 
 class appender {
 public:
-    struct pools {
-        pool& writers;    // The main lane's.
-        pool& waiters;    // One for each held lane.
-        pool& background; // For a look at who holds a lock.
-    };
-
     appender(
         engine_loop& loop,
-        pools from,
+        pool& connections,
         const open_options& options,
-        store_observer& observer,
         write_health& health,
+        incident_list& incidents,
         group_commit::actions what
     );
 
@@ -64,7 +58,7 @@ private:
     engine_loop& loop_;
     const open_options options_;
     write_health& health_;
-    pool& writers_;
+    pool& pool_;
     append_counts counts_; // Before what holds publishes.
     group_commit commit_;
 

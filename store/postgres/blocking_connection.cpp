@@ -88,7 +88,7 @@ blocking_connection::blocking_connection(
 // This avoids connection::open(), whose first statement would time out in a busy pooler's queue.
 void blocking_connection::connect_with_retries(deadline_t until, store_observer& observer) {
     constexpr auto report_interval = 5s;
-    trouble_report waiting(observer, report_interval);
+    trouble_report waiting(observer, "the database accepts connections now", report_interval);
     const auto warn = [&](const error& reason) {
         const auto left = std::chrono::ceil<std::chrono::seconds>(until - clock::now()).count();
         waiting.raise(

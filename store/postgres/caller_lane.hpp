@@ -1,9 +1,12 @@
 #pragma once
 // Runs what callers await, but publishes: work(connection) goes to the engine's loop and is lent a
-// connection there. The engine owns it; look_up() and write() may be called from any thread.
+// connection there. Each view of the engine owns one, which has the priority of its reads and
+// records its failures. look_up() and write() may be called from any thread.
 
+#include "store/incident_list.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
+#include "store/read_priority.hpp"
 
 #include <functional>
 #include <type_traits>
@@ -15,9 +18,12 @@ class caller_lane {
 public:
     static constexpr int read_tries = 4; // Half a second in all.
 
-    /// `server_changed` is called when a connection has turned out to be dead.
-    caller_lane(engine_loop& loop, pool& callers, std::function<void()> server_changed)
-        : loop_(loop), callers_(callers), server_changed_(std::move(server_changed)) {}
+    caller_lane(
+        engine_loop& loop, pool& connections, incident_list& incidents, read_priority priority
+    )
+        : loop_(loop), pool_(connections), incidents_(incidents), priority_(priority) {}
+
+    [[nodiscard]] workload reads() const noexcept;
 
     /// Makes every write fail. `require_readable` can refuse a read before it takes a connection.
     void make_read_only(std::function<void()> require_readable) {
@@ -61,10 +67,10 @@ public:
     /// work(connection) with one of the pool's. A connection that turns out to be dead ends a try;
     /// where all were reset at once, connecting may fail for a moment, too, so the next one waits.
     template <class T, class Work>
-    boost::asio::awaitable<T> run_on(pool& from, Work work, deadline_t deadline, int tries) {
+    boost::asio::awaitable<T> run_on(workload kind, Work work, deadline_t deadline, int tries) {
         T value{};
         const attempt once = [&](connection& db) { return assign(value, work(db)); };
-        co_await retry(from, once, deadline, tries);
+        co_await retry(kind, once, deadline, tries);
         co_return value;
     }
 
@@ -94,11 +100,13 @@ private:
     boost::asio::awaitable<nothing>
     retry_on_loop(const attempt& once, deadline_t deadline, access kind);
     boost::asio::awaitable<nothing>
-    retry(pool& from, const attempt& once, deadline_t deadline, int tries);
+    retry(workload kind, const attempt& once, deadline_t deadline, int tries);
+    void report(workload kind, const error& failure);
 
     engine_loop& loop_;
-    pool& callers_;
-    std::function<void()> server_changed_;
+    pool& pool_;
+    incident_list& incidents_;
+    const read_priority priority_;
     std::function<void()> require_readable_; // Set if the engine is read-only.
 };
 

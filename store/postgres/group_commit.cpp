@@ -53,11 +53,7 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
     if (wait.count() > 0) {
-        pipeline.emplace_back(queries::set_awaited_stream)
-            .text(std::to_string(wait.count()))
-            .text(group.front()->request.stream);
-        pipeline.emplace_back(queries::await_stream);
-        pipeline.push_back(append_awaited_query(group));
+        std::ranges::move(awaited_append_queries(group, wait), std::back_inserter(pipeline));
     } else if (auto single = actions_.has_current_functions() ? append_one_query(group) : std::nullopt) {
         pipeline.push_back(std::move(*single));
     } else {
@@ -128,8 +124,7 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
 
 void group_commit::fail(append_list& members, const postgres_fault& fault) {
     health_.bad(fault, fault.for_log());
-    if (fault.may_have_committed()) actions_.outcome_unknown();
-    if (fault.ends_connection()) actions_.server_changed();
+    actions_.failed(fault);
     refuse(members, std::make_exception_ptr(error(fault.which(), fault.detail())));
 }
 

@@ -21,8 +21,7 @@ class group_commit {
 public:
     struct actions {
         std::function<void(commit_report, ended_streams)> committed;
-        std::function<void()> outcome_unknown; // A commit may have happened: look.
-        std::function<void()> server_changed;  // It takes no writes any more, or is going.
+        std::function<void(const postgres_fault&)> failed;
         std::function<bool()> has_current_functions;
     };
 

@@ -1,6 +1,6 @@
 #include "store/postgres/held_streams.hpp"
 
-#include "store/postgres/queries.hpp"
+#include "store/common/refusals.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -22,32 +22,21 @@ constexpr milliseconds wait_least{10};
 // What still waits when the engine closes is given so much longer.
 constexpr milliseconds wait_at_close{500};
 
-// From when on a held stream is worth a line in the log.
-constexpr milliseconds worth_telling{500};
-constexpr int looks_at_holder = 5;
-
-std::string words_for_holder(const result& row) {
-    std::string words = "process " + std::to_string(row.integer(0, 0)) + " (user " +
-                        row.text(0, 1) + ", application " + row.text(0, 2);
-    if (!row.is_null(0, 3)) words += ", " + row.text(0, 3);
-    if (!row.is_null(0, 4))
-        words += ", transaction open for " + std::to_string(row.integer(0, 4)) + " s";
-    return words + ")";
-}
+// A stream that is held this long is checked, in case its holder was lost.
+constexpr milliseconds suspicious_hold{500};
 
 } // namespace
 
 held_streams::held_streams(
     engine_loop& loop,
-    pool& waiters,
-    pool& background,
-    store_observer& observer,
+    pool& connections,
+    incident_list& incidents,
     write_health& health,
     group_commit& commit,
     const open_options& options
 )
-    : loop_(loop), waiters_(waiters), background_(background), observer_(observer), health_(health),
-      commit_(commit), options_(options), has_turn_(loop.executor()) {}
+    : loop_(loop), pool_(connections), incidents_(incidents), health_(health), commit_(commit),
+      options_(options), has_turn_(loop.executor()) {}
 
 void held_streams::start() {
     for (std::size_t lane = 0; lane < lanes; ++lane)
@@ -77,9 +66,7 @@ void held_streams::push(pending_ptr next) {
 }
 
 void held_streams::refuse_late(deadline_t now) {
-    const auto fault = std::make_exception_ptr(error(
-        errc::busy, "another transaction has locked the stream and did not release it in time"
-    ));
+    const auto fault = std::make_exception_ptr(stream_locked());
     for (auto& [name, held] : streams_) {
         append_list late = held.queue.take_late(now);
         refuse(late, fault);
@@ -122,7 +109,7 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
     lease db;
     std::optional<postgres_fault> fault;
     try {
-        db = co_await waiters_.acquire(held.queue.earliest_deadline());
+        db = co_await pool_.acquire(workload::held_publish, held.queue.earliest_deadline());
     } catch (const postgres_fault& caught) {
         fault = caught;
     } catch (const error&) {
@@ -137,13 +124,11 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
     append_list members = held.queue.take_group(options_.group_events_max, group_bytes_max);
     postgres::refuse_late(members, clock::now());
     if (members.empty()) co_return true;
-    if (clock::now() - held.since > worth_telling && !held.is_reported) {
-        held.is_reported = true;
-        loop_.spawn(tell_who_holds(stream, db->backend_pid()));
-    }
     const milliseconds wait = patience(members);
     append_list left = co_await commit_.run(*db, std::move(members), wait);
     const bool was_released = left.empty() && !db->is_broken() && !db->is_overdue();
+    if (!left.empty() && clock::now() - held.since > suspicious_hold)
+        incidents_.request_check({work_kind::stream_lock, stream});
     held.queue.push_front(std::move(left));
     if (is_closing_) held.queue.hurry(clock::now() + wait_at_close);
     if (was_released && turns_.size() > 1) co_await attempt_together(*db);
@@ -186,39 +171,9 @@ milliseconds held_streams::patience(const append_list& members) const {
     return std::clamp(left, wait_least, turns_.empty() ? wait_alone : wait_in_turn);
 }
 
-// Runs beside the statement of `waiting_pid`, which begins to wait about now.
-boost::asio::awaitable<void> held_streams::tell_who_holds(std::string stream, int waiting_pid) {
-    std::string holder = "another transaction";
-    try {
-        for (int look = 0; look < looks_at_holder && holds(stream); ++look) {
-            const auto until = clock::now() + wait_alone;
-            lease db = co_await background_.acquire(until);
-            query who(queries::blockers);
-            who.small(waiting_pid);
-            const result row = co_await ask(*db, std::move(who), until);
-            if (row.rows() > 0) {
-                holder = words_for_holder(row);
-                break;
-            }
-            db.give_back();
-            co_await has_turn_.wait(clock::now() + wait_least);
-        }
-    } catch (const error&) {
-        // Who holds it is a courtesy; that it is held is told all the same.
-    }
-    if (!holds(stream)) co_return;
-    observer_.trouble(
-        make_error_code(errc::busy),
-        "publishes to stream \"" + stream + "\" are blocked by " + holder
-    );
-}
-
 void held_streams::finish(const std::string& stream) {
-    const bool is_reported = streams_.at(stream).is_reported;
     streams_.erase(stream);
     note_count();
-    if (is_reported)
-        observer_.trouble({}, "publishes to stream \"" + stream + "\" are no longer blocked");
     if (is_closing_ && streams_.empty()) has_turn_.notify();
 }
 

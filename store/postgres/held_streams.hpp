@@ -4,6 +4,7 @@
 // so that a stream held for long delays neither the main lane nor, for more than that while,
 // another held stream. Publishes past their deadline are refused. The engine's loop.
 
+#include "store/incident_list.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/group_commit.hpp"
@@ -20,9 +21,8 @@ class held_streams {
 public:
     held_streams(
         engine_loop& loop,
-        pool& waiters,
-        pool& background,
-        store_observer& observer,
+        pool& connections,
+        incident_list& incidents,
         write_health& health,
         group_commit& commit,
         const open_options& options
@@ -54,21 +54,18 @@ private:
     struct held_stream {
         append_queue queue;
         deadline_t since{};
-        bool is_reported = false;
     };
 
     boost::asio::awaitable<void> serve();
     boost::asio::awaitable<bool> attempt(const std::string& stream, held_stream& held);
     boost::asio::awaitable<void> attempt_together(connection& db);
-    boost::asio::awaitable<void> tell_who_holds(std::string stream, int waiting_pid);
     [[nodiscard]] std::chrono::milliseconds patience(const append_list& members) const;
     void finish(const std::string& stream);
     void note_count() noexcept;
 
     engine_loop& loop_;
-    pool& waiters_;
-    pool& background_;
-    store_observer& observer_;
+    pool& pool_;
+    incident_list& incidents_;
     write_health& health_;
     group_commit& commit_;
     const open_options& options_;

@@ -168,8 +168,9 @@ query journal_reader::page_query(const journal_request& request, bool with_delet
     return select;
 }
 
-awaitable<journal_page>
-journal_reader::read(journal_request request, bool with_deletions, deadline_t deadline) {
+awaitable<journal_page> journal_reader::read(
+    caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline
+) {
     // A step that is under way may have begun before the commit that the caller knows of.
     const std::uint64_t needed = steps_begun_ + 1;
     while (step_done_ < needed) {
@@ -178,19 +179,20 @@ journal_reader::read(journal_request request, bool with_deletions, deadline_t de
         if (is_placing_) {
             co_await step_ended_.wait(deadline);
         } else {
-            co_await take_step(deadline);
+            co_await take_step(lane, deadline);
         }
     }
     auto work = [&](connection& db) {
         return read_placed(db, page_query(request, with_deletions), deadline);
     };
     auto page =
-        co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
+        co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);
     co_return page;
 }
 
-awaitable<journal_tail> journal_reader::follow(journal_request request, deadline_t deadline) {
+awaitable<journal_tail>
+journal_reader::follow(caller_lane& lane, journal_request request, deadline_t deadline) {
     result rows;
     if (restores_.has_current_functions() && request.prefix.empty() && request.entries_max > 0) {
         query call("SELECT * FROM streamld.follow_journal($1, $2, $3)");
@@ -198,11 +200,13 @@ awaitable<journal_tail> journal_reader::follow(journal_request request, deadline
             .integer(as_limit(std::min(request.entries_max, journal_rows_max)));
         call.integer(tail_bytes_max).allow_prepare();
         auto work = [&](connection& db) { return try_follow(db, call, deadline); };
-        rows = co_await lane_.run_on<result>(callers_, work, deadline, caller_lane::read_tries);
+        rows = co_await lane.run_on<result>(
+            workload::journal, work, deadline, caller_lane::read_tries
+        );
     }
     journal_tail tail;
     if (rows.rows() == 0) {
-        tail.page = co_await read(std::move(request), true, deadline);
+        tail.page = co_await read(lane, std::move(request), true, deadline);
     } else {
         tail = journal_tail_in(rows, request.after);
         restores_.observe_journal(tail.page.head);
@@ -210,25 +214,28 @@ awaitable<journal_tail> journal_reader::follow(journal_request request, deadline
     co_return tail;
 }
 
-awaitable<journal_page>
-journal_reader::read_only(journal_request request, bool with_deletions, deadline_t deadline) {
+awaitable<journal_page> journal_reader::read_only(
+    caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline
+) {
     auto work = [&](connection& db) {
         return read_with_unplaced(db, request, page_query(request, with_deletions), deadline);
     };
     auto page =
-        co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
+        co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);
     co_return page;
 }
 
-awaitable<void> journal_reader::take_step(deadline_t deadline) {
+awaitable<void> journal_reader::take_step(caller_lane& lane, deadline_t deadline) {
     is_placing_ = true;
     ++steps_begun_;
     auto outcome = placing::unfinished;
     std::exception_ptr fault;
     try {
         auto work = [&](connection& db) { return place_entries(db, true, deadline); };
-        outcome = co_await lane_.run_on<placing>(callers_, work, deadline, caller_lane::read_tries);
+        outcome = co_await lane.run_on<placing>(
+            workload::journal, work, deadline, caller_lane::read_tries
+        );
     } catch (...) {
         fault = std::current_exception();
     }

@@ -22,25 +22,24 @@ boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadli
 /// step, and hold no connection while they wait.
 class journal_reader {
 public:
-    journal_reader(engine_loop& loop, caller_lane& lane, pool& callers, restore_detector& restores)
-        : lane_(lane), callers_(callers), restores_(restores), step_ended_(loop.executor()) {}
+    journal_reader(engine_loop& loop, restore_detector& restores)
+        : restores_(restores), step_ended_(loop.executor()) {}
 
     boost::asio::awaitable<journal_page>
-    read(journal_request request, bool with_deletions, deadline_t deadline);
+    read(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
 
     /// The same for a read-only engine, which relies on other engines to assign positions.
     boost::asio::awaitable<journal_page>
-    read_only(journal_request request, bool with_deletions, deadline_t deadline);
+    read_only(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
 
     /// As read(), in one call if the reader is near the journal's end.
-    boost::asio::awaitable<journal_tail> follow(journal_request request, deadline_t deadline);
+    boost::asio::awaitable<journal_tail>
+    follow(caller_lane& lane, journal_request request, deadline_t deadline);
 
 private:
     [[nodiscard]] query page_query(const journal_request& request, bool with_deletions) const;
-    boost::asio::awaitable<void> take_step(deadline_t deadline);
+    boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
 
-    caller_lane& lane_;
-    pool& callers_;
     restore_detector& restores_;
     std::uint64_t steps_begun_ = 0;
     std::uint64_t step_done_ = 0; // The newest one that left nothing.

@@ -73,7 +73,7 @@ boost::asio::awaitable<void> notification_relay::run() {
 
 boost::asio::awaitable<bool> notification_relay::relay_if_contended() {
     const auto deadline = clock::now() + relay_call_timeout;
-    const lease db = co_await background_.acquire(deadline);
+    const lease db = co_await pool_.acquire(workload::watch, deadline);
     std::vector<query> statements;
     statements.emplace_back(queries::begin);
     statements.emplace_back(lock_if_contended);

@@ -20,8 +20,8 @@ public:
     using clock = std::chrono::steady_clock;
 
     /// `on_start` is called whenever publishers stop notifying.
-    notification_relay(engine_loop& loop, pool& background, std::function<void()> on_start)
-        : loop_(loop), background_(background), on_start_(std::move(on_start)),
+    notification_relay(engine_loop& loop, pool& connections, std::function<void()> on_start)
+        : loop_(loop), pool_(connections), on_start_(std::move(on_start)),
           notified_(loop.executor()), closing_(loop.executor()) {}
 
     void start();
@@ -41,7 +41,7 @@ private:
     boost::asio::awaitable<bool> relay_if_contended();
 
     engine_loop& loop_;
-    pool& background_;
+    pool& pool_;
     std::function<void()> on_start_;
     signal notified_;
     signal closing_;

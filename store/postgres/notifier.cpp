@@ -55,8 +55,8 @@ hint read_hint(const std::string& payload) {
     return read;
 }
 
-notifier::notifier(engine_loop& loop, pool& background)
-    : loop_(loop), background_(background), changed_(loop.executor()), pause_(loop.executor()) {}
+notifier::notifier(engine_loop& loop, pool& connections)
+    : loop_(loop), pool_(connections), changed_(loop.executor()), pause_(loop.executor()) {}
 
 void notifier::start() {
     loop_.spawn(serve());
@@ -131,7 +131,7 @@ boost::asio::awaitable<void> notifier::serve() {
         const auto streams = static_cast<int>(std::min(heads_.size(), distance_streams_max));
         try {
             // The connection first: meanwhile more comes together.
-            lease db = co_await background_.acquire(until);
+            lease db = co_await pool_.acquire(workload::watch, until);
             std::vector<query> tell;
             for (const std::string& payload : take_payloads())
                 tell.emplace_back(queries::notify).text(payload).allow_prepare();

@@ -28,7 +28,7 @@ struct hint {
 
 class notifier {
 public:
-    notifier(engine_loop& loop, pool& background);
+    notifier(engine_loop& loop, pool& connections);
 
     void start();
     void add(commit_report appends, const ended_streams& ended);
@@ -46,7 +46,7 @@ private:
     [[nodiscard]] std::vector<std::string> take_payloads();
 
     engine_loop& loop_;
-    pool& background_;
+    pool& pool_;
 
     struct news {
         offset_t head = 0;

@@ -1,30 +1,21 @@
 #include "store/postgres/postgres_engine.hpp"
 
-#include "store/common/closer.hpp"
 #include "store/common/json_text.hpp"
-#include "store/common/silent_observer.hpp"
-#include "store/postgres/appender.hpp"
+#include "store/common/refusals.hpp"
 #include "store/postgres/attributes.hpp"
-#include "store/postgres/caller_lane.hpp"
 #include "store/postgres/deletion.hpp"
+#include "store/postgres/engine_core.hpp"
 #include "store/postgres/expiry.hpp"
-#include "store/postgres/journal.hpp"
-#include "store/postgres/notifier.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/pattern_consumers.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/retention_reads.hpp"
 #include "store/postgres/retention_writes.hpp"
 #include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/postgres/stream_reader.hpp"
-#include "store/postgres/sweeper.hpp"
-#include "store/postgres/transaction.hpp"
-#include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
 
-#include <algorithm>
 #include <optional>
 
 namespace streamld::store::postgres {
@@ -32,81 +23,38 @@ namespace streamld::store::postgres {
 namespace {
 
 using boost::asio::awaitable;
-using clock = std::chrono::steady_clock;
 
-constexpr std::size_t writers_max = 1;    // The main lane.
-constexpr std::size_t waiters_max = 4;    // The lanes of held streams.
-constexpr std::size_t background_max = 4; // The poll, NOTIFY and its relay, probes, sweeps.
-constexpr std::chrono::seconds size_interval{30};
-constexpr std::chrono::seconds size_patience{5};
-constexpr std::chrono::seconds first_patience{5};
-
-dsn listen_place(const dsn& store, const std::string& listen_url) {
-    const dsn place = listen_url.empty() ? store : dsn::parse(listen_url);
-    return place.with("application_name", "streamld listen");
-}
-
-// The members' order is the order of construction; close() ends them on the loop.
-class postgres_engine final : public engine, public retention_store {
+/// A view of the engine whose reads have one priority. It passes each operation to its part.
+class postgres_engine final : public engine,
+                              public retention_store,
+                              public prioritized_engine,
+                              public store_health {
 public:
-    postgres_engine(
-        const dsn& where, const open_options& options, store_observer* observer, std::string secret
-    )
-        : observer_(observer != nullptr ? *observer : nobody_), options_(options),
-          secret_(std::move(secret)), where_(where),
-          listen_at_(listen_place(where, options.postgres.listen_url)),
-          writers_(loop_.executor(), where_, writers_max),
-          waiters_(loop_.executor(), where_, waiters_max),
-          callers_(
-              loop_.executor(), where_, std::max<std::size_t>(options.postgres.connections_max, 1)
-          ),
-          background_(loop_.executor(), where_, background_max), health_(observer_),
-          appender_(
-              loop_,
-              appender::pools{writers_, waiters_, background_},
-              options_,
-              observer_,
-              health_,
-              actions(true)
-          ),
-          transactions_(loop_, callers_, actions(false)), notifier_(loop_, background_),
-          restores_(observer_, is_read_only()), standby_(observer_),
-          captures_(
-              loop_, background_, restores_, [this] { poll_unless_notified(); }, observer_, options_
-          ),
-          watcher_(
-              loop_,
-              listen_at_,
-              background_,
-              {notifier_, restores_, standby_, captures_},
-              observer_,
-              options_
-          ),
-          sweeper_(loop_, background_, restores_),
-          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, restores_),
-          journal_(loop_, lane_, callers_, restores_), measuring_(loop_.executor()) {
-        for (pool* one : {&waiters_, &callers_, &background_})
-            one->join_group_of(writers_);
-        for (pool* one : {&writers_, &waiters_, &callers_, &background_})
-            one->on_outage([this] { watcher_.note_outage(); });
-        for (pool* one : {&writers_, &waiters_})
-            one->admit_by([this](deadline_t until, bool is_new) {
-                return admit_writer(until, is_new);
-            });
-        callers_.admit_by([this](deadline_t until, bool is_new) {
-            return watcher_.look_after_outage(until, is_new);
-        });
-        if (is_read_only()) lane_.make_read_only([this] { restores_.require_no_loss(); });
-        loop_.post([this] { start(); });
+    postgres_engine(std::shared_ptr<engine_core> core, std::string secret, read_priority priority)
+        : core_(std::move(core)), secret_(std::move(secret)),
+          lane_(core_->loop, core_->connections, core_->incidents, priority),
+          reader_(lane_, core_->restores) {
+        if (core_->is_read_only())
+            lane_.make_read_only([this] { core_->restores.require_no_loss(); });
     }
 
-    ~postgres_engine() override { stop(); }
+    ~postgres_engine() override { core_->stop(); }
+
+    [[nodiscard]] std::unique_ptr<engine> make_view(read_priority priority) override {
+        return std::make_unique<postgres_engine>(core_, secret_, priority);
+    }
 
     awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
         lane_.require_writable();
         checked_append publish = check_append(std::move(request));
-        const append_outcome outcome = co_await appender_.append(std::move(publish), deadline);
-        co_return outcome;
+        try {
+            co_return co_await core_->appends.append(std::move(publish), deadline);
+        } catch (const error& failure) {
+            // A locked stream has its own incident.
+            if (is_store_failure(failure) && failure.detail() != stream_locked().detail())
+                core_->incidents.note_failure({work_kind::write}, failure);
+            throw;
+        }
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
@@ -133,11 +81,11 @@ public:
     }
 
     awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
-        if (is_read_only()) return engine::follow_journal(std::move(request), deadline);
+        if (core_->is_read_only()) return engine::follow_journal(std::move(request), deadline);
         auto work = [this, request = std::move(request), deadline] {
-            return journal_.follow(request, deadline);
+            return core_->journal.follow(lane_, request, deadline);
         };
-        return loop_.run<journal_tail>(std::move(work));
+        return core_->loop.run<journal_tail>(std::move(work));
     }
 
     awaitable<std::optional<recorded_publish>>
@@ -279,7 +227,7 @@ public:
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        return lane_.run_write<&amend_stream>(deadline, actions(false), std::move(request));
+        return lane_.run_write<&amend_stream>(deadline, core_->actions(false), std::move(request));
     }
 
     awaitable<save_outcome> save_offset(
@@ -338,14 +286,14 @@ public:
     }
 
     awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        return lane_.run_write<&postgres::expire_due>(deadline, actions(false), limit);
+        return lane_.run_write<&postgres::expire_due>(deadline, core_->actions(false), limit);
     }
 
     awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
         auto work = [this, stream = std::move(stream), deadline] {
-            return captures_.sync(lane_, stream, deadline);
+            return core_->captures.sync(lane_, stream, deadline);
         };
-        return loop_.run<bool>(std::move(work));
+        return core_->loop.run<bool>(std::move(work));
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
@@ -359,64 +307,39 @@ public:
     awaitable<void>
     transaction(std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline) override {
         lane_.require_writable();
-        co_await transactions_.run(std::move(work), deadline);
+        co_await core_->open_transactions.run(std::move(work), deadline);
     }
 
     awaitable<void> probe(deadline_t deadline) override {
-        auto work = [this, deadline] {
-            return is_read_only() ? probe_reads(deadline) : probe_on_loop(deadline);
-        };
-        co_await loop_.run<nothing>(std::move(work));
+        auto work = [this, deadline] { return core_->probe(lane_, deadline); };
+        co_await core_->loop.run<nothing>(std::move(work));
     }
 
-    [[nodiscard]] engine_figures figures() const noexcept override {
-        engine_figures sizes;
-        sizes.store_bytes = store_bytes_.load(std::memory_order_relaxed);
-        sizes.waiting_appends = appender_.waiting();
-        sizes.is_woken_by_polling = watcher_.is_by_polling();
-        sizes.connections = writers_.open_connections() + waiters_.open_connections() +
-                            callers_.open_connections() + background_.open_connections() +
-                            (watcher_.is_listening() ? 1 : 0);
-        sizes.reconnects = watcher_.reconnects();
-        sizes.held_streams = appender_.held_streams_now();
-        if (is_read_only()) sizes.replica = standby_.figures();
-        return sizes;
+    [[nodiscard]] incident_list& incidents() noexcept override { return core_->incidents; }
+
+    awaitable<diagnosis> check(work_item item, deadline_t deadline) override {
+        auto work = [this, item = std::move(item), deadline] {
+            return core_->checks.check(item, deadline);
+        };
+        return core_->loop.run<diagnosis>(std::move(work));
     }
+
+    [[nodiscard]] engine_figures figures() const noexcept override { return core_->figures(); }
 
     [[nodiscard]] std::string secret() const override { return secret_; }
 
-    awaitable<void> close() override {
-        auto ending = [this] { stop(); };
-        co_await closer_.run(std::move(ending));
-    }
+    awaitable<void> close() override { return core_->close(); }
 
 private:
     awaitable<journal_page>
     read_entries(journal_request request, bool with_deletions, deadline_t deadline) {
         auto work = [this, request = std::move(request), with_deletions, deadline] {
-            if (!is_read_only()) return journal_.read(request, with_deletions, deadline);
-            standby_.require_advancing_journal();
-            return journal_.read_only(request, with_deletions, deadline);
+            if (!core_->is_read_only())
+                return core_->journal.read(lane_, request, with_deletions, deadline);
+            core_->standby.require_advancing_journal();
+            return core_->journal.read_only(lane_, request, with_deletions, deadline);
         };
-        return loop_.run<journal_page>(std::move(work));
-    }
-
-    [[nodiscard]] bool is_read_only() const noexcept { return options_.postgres.is_read_only; }
-
-    /// `is_in_order`: a stream's commits are reported as they follow each other.
-    group_commit::actions actions(bool is_in_order) {
-        group_commit::actions what;
-        what.committed = [this, is_in_order](commit_report appends, ended_streams ended) {
-            if (!appends.empty()) observer_.committed(appends);
-            watcher_.saw_own(appends, is_in_order);
-            watcher_.saw_own(ended);
-            if (options_.postgres.notify) notifier_.add(appends, ended);
-            if (!ended.empty()) observer_.grown(std::move(ended));
-        };
-        what.outcome_unknown = [this] { watcher_.poke(); };
-        what.server_changed = [this] { renew_pools(); };
-        what.has_current_functions = [this] { return restores_.has_current_functions(); };
-        return what;
+        return core_->loop.run<journal_page>(std::move(work));
     }
 
     awaitable<void> run_update(query change, deadline_t deadline) {
@@ -432,166 +355,43 @@ private:
     }
 
     void report_deletion(const deleted_life& gone) {
-        watcher_.tell_deleted(gone);
-        if (options_.postgres.notify) notifier_.add_deletion(gone.info.stream);
+        core_->changes.tell_deleted(gone);
+        if (core_->options.postgres.notify) core_->peers.add_deletion(gone.info.stream);
     }
 
     awaitable<std::vector<retention_result>> apply_and_report(
         connection& db, std::vector<retention_action> batch, lock_policy locks, deadline_t deadline
     ) {
-        const bool is_current = restores_.has_current_functions();
+        const bool is_current = core_->restores.has_current_functions();
         applied_batch applied =
             co_await apply_retention(db, std::move(batch), locks, is_current, deadline);
-        if (!applied.closed.empty()) actions(false).committed({}, std::move(applied.closed));
+        if (!applied.closed.empty()) core_->actions(false).committed({}, std::move(applied.closed));
         for (const deleted_life& gone : applied.deleted)
             report_deletion(gone);
         for (const retention_result& each : applied.results)
-            if (each.horizon && each.removed_events > 0) sweeper_.note_trim(each.removed_events);
+            if (each.horizon && each.removed_events > 0)
+                core_->sweeps.note_trim(each.removed_events);
         co_return std::move(applied.results);
     }
 
     /// The leader must learn of all commits soon, even with a long poll interval.
     awaitable<bool> claim_and_poll(connection& db, leader_claim claim, deadline_t deadline) {
         const bool is_leader = co_await claim_retention_lease(db, std::move(claim), deadline);
-        if (is_leader) watcher_.poke();
+        if (is_leader) core_->changes.poke();
         co_return is_leader;
     }
 
     awaitable<trim_outcome>
     trim_and_sweep(connection& db, trim_request request, deadline_t deadline) {
         trim_outcome outcome = co_await postgres::trim(db, request, deadline);
-        if (!request.dry_run && outcome.removed > 0) sweeper_.note_trim(outcome.removed);
+        if (!request.dry_run && outcome.removed > 0) core_->sweeps.note_trim(outcome.removed);
         co_return outcome;
     }
 
-    void start() {
-        appender_.start();
-        notifier_.start();
-        watcher_.start();
-        captures_.start();
-        loop_.spawn(measure());
-        if (!is_read_only()) {
-            sweeper_.start();
-            loop_.spawn(open_first(writers_));
-        }
-        loop_.spawn(open_first(callers_));
-    }
-
-    /// So that there is one should the server be full later.
-    static awaitable<void> open_first(pool& of) {
-        try {
-            const lease first = co_await of.acquire(clock::now() + first_patience);
-        } catch (const error&) {
-            // Whoever needs one tries again.
-        }
-    }
-
-    /// A standby could be promoted between the check and the write, so it gets no write at all.
-    awaitable<void> admit_writer(deadline_t until, bool is_new) {
-        co_await watcher_.look_after_outage(until, is_new);
-        if (!restores_.awaits_promotion()) co_return;
-        renew_pools(); // The address may lead to a primary by now.
-        throw fault_of("25006", "the server is a standby");
-    }
-
-    void poll_unless_notified() noexcept {
-        if (watcher_.is_by_polling()) watcher_.poke();
-    }
-
-    void renew_pools() noexcept {
-        for (pool* one : {&writers_, &waiters_, &callers_, &background_})
-            one->renew();
-    }
-
-    // What is accepted is finished first; then the background ends, then the connections.
-    void stop() {
-        const std::lock_guard lock(stopping_);
-        appender_.refuse_new();
-        loop_.close([this] { wind_down(); });
-    }
-
-    void wind_down() {
-        is_closing_ = true;
-        measuring_.notify();
-        transactions_.close();
-        appender_.close();
-        notifier_.close();
-        captures_.close();
-        watcher_.close();
-        sweeper_.close();
-    }
-
-    awaitable<nothing> probe_reads(deadline_t deadline) {
-        auto read = [deadline](connection& db) {
-            return ask(db, query(queries::current_snapshot), deadline);
-        };
-        co_await lane_.run_on<result>(background_, std::move(read), deadline, 2);
-        co_await watcher_.look_after_outage(deadline, true);
-        co_return nothing{};
-    }
-
-    awaitable<nothing> probe_on_loop(deadline_t deadline) {
-        if (health_.is_known_good()) co_return nothing{};
-        auto touch = [deadline](connection& db) { return touch_probe(db, deadline); };
-        try {
-            co_await lane_.run_on<nothing>(background_, std::move(touch), deadline, 1);
-        } catch (const postgres_fault& fault) {
-            health_.bad(fault, fault.for_log());
-            if (fault.sqlstate() != "25006") throw;
-            throw error(
-                fault.which(), fault.detail() + " (to serve reads from a standby, use --read-only)"
-            );
-        }
-        health_.good();
-        co_return nothing{};
-    }
-
-    // For the metrics, which cannot wait for an answer.
-    awaitable<void> measure() {
-        while (!is_closing_) {
-            try {
-                const auto until = clock::now() + size_patience;
-                lease db = co_await background_.acquire(until);
-                query size(queries::store_size);
-                const result rows = co_await ask(*db, std::move(size), until);
-                store_bytes_.store(
-                    static_cast<std::uint64_t>(rows.integer(0, 0)), std::memory_order_relaxed
-                );
-            } catch (const error&) {
-                // The old figure stays; others tell of the outage.
-            }
-            if (!is_closing_) co_await measuring_.wait(clock::now() + size_interval);
-        }
-    }
-
-    silent_observer nobody_;
-    store_observer& observer_;
-    const open_options options_;
+    const std::shared_ptr<engine_core> core_;
     const std::string secret_;
-    const dsn where_;
-    const dsn listen_at_;
-    engine_loop loop_;
-    pool writers_;
-    pool waiters_;
-    pool callers_; // Everything callers await but publishes.
-    pool background_;
-    write_health health_;
-    appender appender_;
-    transactions transactions_;
-    notifier notifier_;
-    restore_detector restores_;
-    standby_monitor standby_;
-    capture_relay captures_;
-    watcher watcher_;
-    sweeper sweeper_;
     caller_lane lane_;
     stream_reader reader_;
-    journal_reader journal_;
-    signal measuring_;
-    bool is_closing_ = false;
-    std::atomic<std::uint64_t> store_bytes_{0};
-    std::mutex stopping_;
-    closer closer_; // Last: it may still be stopping the others.
 };
 
 } // namespace
@@ -621,7 +421,11 @@ std::unique_ptr<engine> open_postgres_engine(
         );
     silent_observer nobody;
     std::string secret = prepare_database(where, options, observer != nullptr ? *observer : nobody);
-    return std::make_unique<postgres_engine>(where, options, observer, std::move(secret));
+    return std::make_unique<postgres_engine>(
+        std::make_shared<engine_core>(where, options, observer),
+        std::move(secret),
+        read_priority::history
+    );
 }
 
 } // namespace streamld::store::postgres

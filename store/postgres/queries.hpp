@@ -168,17 +168,6 @@ SELECT coalesce((
 inline constexpr const char* notify =
     "SELECT set_config('synchronous_commit', 'local', true), pg_notify('streamld', $1)";
 
-// Who holds what the statement of the server process $1 waits for. What others do is null without
-// the rights of pg_read_all_stats.
-inline constexpr const char* blockers = R"(
-SELECT a.pid, coalesce(a.usename, ''), coalesce(a.application_name, ''),
-    CASE WHEN a.wait_event = 'SyncRep' THEN 'committed, waits for a standby' ELSE a.state END,
-    floor(extract(epoch FROM clock_timestamp() - a.xact_start))::bigint
-FROM pg_stat_activity AS a
-WHERE a.pid = ANY (pg_blocking_pids($1))
-ORDER BY a.xact_start
-LIMIT 1)";
-
 // What all who open the store know; the first one makes it.
 inline constexpr const char* find_secret = R"(
 SELECT value

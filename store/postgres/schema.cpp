@@ -52,7 +52,7 @@ constexpr const char* creation_advice = "; as the database owner, run: streamld 
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
 void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
-    trouble_report waiting(observer, std::chrono::seconds(5));
+    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
     while (std::chrono::steady_clock::now() < until && read_format(db) != current_format &&
            db.ask("SELECT pg_is_in_recovery()").boolean(0, 0)) {
         const error reason = db.refusal(
@@ -112,7 +112,7 @@ std::string read_or_create_secret(blocking_connection& db) {
 
 /// Waits until the current schema has arrived from the primary.
 void await_schema(blocking_connection& db, deadline_t until, store_observer& observer) {
-    trouble_report waiting(observer, std::chrono::seconds(5));
+    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
     while (read_format(db) != current_format) {
         const error reason = db.refusal(
             errc::unavailable,

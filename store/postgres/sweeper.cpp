@@ -33,7 +33,7 @@ void sweeper::note_trim(std::int64_t events) noexcept {
     // A single large trim is swept slowly, but the sweeper must keep up with a series of trims. An
     // event can also have a journal entry and an idempotency key.
     if (!is_idle_) backlog_ += 4 * events + task_cost;
-    has_new_task_ = true;
+    has_new_task_ = has_rows_to_delete_ = true;
     wakeup_.notify();
 }
 
@@ -51,8 +51,9 @@ boost::asio::awaitable<void> sweeper::run() {
         bool has_more = false;
         try {
             has_more = co_await take_step();
-        } catch (const error&) {
-            // The watcher and the appender report outages. The work is retried after the interval.
+            has_rows_to_delete_ = has_more;
+        } catch (const error& failure) {
+            if (has_rows_to_delete_) incidents_.note_failure({work_kind::retention}, failure);
         }
         is_idle_ = !has_more;
         if (is_idle_) backlog_ = 0;
@@ -65,7 +66,7 @@ boost::asio::awaitable<void> sweeper::run() {
 /// Returns true if there is more to do.
 boost::asio::awaitable<bool> sweeper::take_step() {
     const auto until = clock::now() + sweep_timeout;
-    const lease db = co_await background_.acquire(until);
+    const lease db = co_await pool_.acquire(workload::upkeep, until);
     // Advancing the journal before the check would hide that it has moved back.
     if (!restores_.is_verified()) co_return false;
 

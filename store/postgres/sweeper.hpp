@@ -3,6 +3,7 @@
 // which deletes the rows of trimmed events and deleted streams. The tasks are stored in the
 // database, so they survive a crash and any gateway can do them. Runs on the engine's loop.
 
+#include "store/incident_list.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 #include "store/postgres/restore_detector.hpp"
@@ -14,8 +15,14 @@ namespace streamld::store::postgres {
 
 class sweeper {
 public:
-    sweeper(engine_loop& loop, pool& background, const restore_detector& restores)
-        : loop_(loop), background_(background), restores_(restores), wakeup_(loop.executor()) {}
+    sweeper(
+        engine_loop& loop,
+        pool& connections,
+        const restore_detector& restores,
+        incident_list& incidents
+    )
+        : loop_(loop), pool_(connections), restores_(restores), incidents_(incidents),
+          wakeup_(loop.executor()) {}
 
     void start();
 
@@ -29,8 +36,9 @@ private:
     boost::asio::awaitable<bool> take_step();
 
     engine_loop& loop_;
-    pool& background_;
+    pool& pool_;
     const restore_detector& restores_;
+    incident_list& incidents_;
     deadline_t next_placing_{};
     deadline_t next_full_round_{};
     std::optional<std::int64_t> next_task_;       // Empty means the first one.
@@ -39,6 +47,7 @@ private:
     bool is_round_over_ = true;
     bool has_new_task_ = false;
     bool is_idle_ = true;
+    bool has_rows_to_delete_ = false; // Unlike is_idle_, a failure does not change it.
     bool is_closing_ = false;
     signal wakeup_;
 };

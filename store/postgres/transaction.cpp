@@ -38,7 +38,7 @@ public:
     awaitable<nothing> begin() {
         if (deadline_ <= clock::now()) throw transaction_too_late();
         try {
-            db_ = co_await owner_.pool_.acquire(deadline_);
+            db_ = co_await owner_.pool_.acquire(workload::write, deadline_);
         } catch (const postgres_fault& fault) {
             if (clock::now() >= deadline_) throw transaction_too_late();
             throw error(fault.which(), fault.detail());
@@ -150,8 +150,7 @@ private:
         }
         is_stepping_ = false;
         if (!fault) co_return results;
-        if (fault->may_have_committed()) owner_.actions_.outcome_unknown();
-        if (fault->ends_connection()) owner_.actions_.server_changed();
+        owner_.actions_.failed(*fault);
         const bool is_late = clock::now() >= deadline_;
         if (db_->is_broken() || db_->is_overdue() || !db_->is_in_transaction())
             end(std::make_exception_ptr(

@@ -41,16 +41,18 @@ struct told_fault {
 watcher::watcher(
     engine_loop& loop,
     const dsn& listen_at,
-    pool& background,
+    pool& connections,
     collaborators parts,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), listen_at_(listen_at), background_(background), peers_(parts.peers),
+    : loop_(loop), listen_at_(listen_at), pool_(connections), peers_(parts.peers),
       restores_(parts.restores), standby_(parts.standby), captures_(parts.captures),
-      observer_(observer), options_(options), poll_trouble_(observer, reminder),
-      listen_trouble_(observer), name_(std::to_string(std::random_device{}())),
-      poll_now_(loop.executor()), closing_(loop.executor()), looked_(loop.executor()) {}
+      observer_(observer), options_(options),
+      poll_trouble_(observer, "polling for new events works again", reminder),
+      listen_trouble_(observer, "notifications are arriving again"),
+      name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
+      closing_(loop.executor()), looked_(loop.executor()) {}
 
 void watcher::start() {
     loop_.spawn(poll());
@@ -194,7 +196,7 @@ boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool i
 
 boost::asio::awaitable<void> watcher::look() {
     const auto until = clock::now() + watch_patience;
-    lease db = co_await background_.acquire(until);
+    lease db = co_await pool_.acquire(workload::watch, until);
     const bool is_first = polled_.snapshot.empty();
     std::optional<std::string> standby_snapshot;
     if (options_.postgres.is_read_only) {
@@ -228,7 +230,7 @@ boost::asio::awaitable<void> watcher::look() {
 /// changes again.
 boost::asio::awaitable<void> watcher::poll_for_relay() {
     const auto until = clock::now() + watch_patience;
-    const lease db = co_await background_.acquire(until);
+    const lease db = co_await pool_.acquire(workload::watch, until);
     newest_ = co_await report_changes(*db, newest_, until);
 }
 
@@ -378,7 +380,7 @@ boost::asio::awaitable<void> watcher::ask_itself(std::string nonce) {
     while (!is_closing_ && is_listening_ && number == question_) {
         try {
             const auto until = clock::now() + answer_patience;
-            lease db = co_await background_.acquire(until);
+            lease db = co_await pool_.acquire(workload::watch, until);
             query question(queries::notify);
             question.text("? " + nonce);
             co_await ask(*db, std::move(question), until);

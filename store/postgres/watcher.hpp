@@ -39,7 +39,7 @@ public:
     watcher(
         engine_loop& loop,
         const dsn& listen_at,
-        pool& background,
+        pool& connections,
         collaborators parts,
         store_observer& observer,
         const open_options& options
@@ -103,7 +103,7 @@ private:
 
     engine_loop& loop_;
     const dsn& listen_at_;
-    pool& background_;
+    pool& pool_;
     notifier& peers_;
     restore_detector& restores_;
     standby_monitor& standby_;
@@ -116,7 +116,7 @@ private:
     poll_position polled_; // By the last regular poll.
     poll_position newest_; // By the last poll of either kind.
     known_heads heads_;    // Recently reported to the observer.
-    notification_relay relay_{loop_, background_, [this] { poke(); }};
+    notification_relay relay_{loop_, pool_, [this] { poke(); }};
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.
     std::uint64_t question_ = 0;

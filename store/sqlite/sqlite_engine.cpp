@@ -2,6 +2,7 @@
 
 #include "store/common/closer.hpp"
 #include "store/common/silent_observer.hpp"
+#include "store/health.hpp"
 #include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/file/checkpointer.hpp"
 #include "store/sqlite/journal_table.hpp"
@@ -45,7 +46,7 @@ auto call_operation(Owner& owner, const Arguments&... arguments) {
 }
 
 // The members' order is the order of construction; close() ends them the other way round.
-class sqlite_engine final : public engine, public retention_store {
+class sqlite_engine final : public engine, public retention_store, public store_health {
 public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
@@ -63,7 +64,7 @@ public:
 
     [[gnu::flatten]] awaitable<append_outcome>
     append(append_request request, deadline_t deadline) override {
-        space_.check();
+        if (space_.is_spent()) require_space();
         return writer_.append(check_append(std::move(request)), deadline);
     }
 
@@ -290,7 +291,7 @@ public:
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        space_.check();
+        if (space_.is_spent()) require_space();
         checked_append publish;
         publish.request = std::move(request.append);
         publish.request.idempotency_key.clear();
@@ -319,6 +320,20 @@ public:
         co_await run_update<&write_probe>(deadline);
     }
 
+    [[nodiscard]] incident_list& incidents() noexcept override { return incidents_; }
+
+    awaitable<diagnosis> check(work_item work, deadline_t deadline) override {
+        diagnosis found;
+        try {
+            read_request page{.stream = health_check_stream};
+            if (work.kind == work_kind::read) co_await read(std::move(page), deadline);
+            if (work.kind == work_kind::write) co_await probe(deadline);
+        } catch (const error& failure) {
+            found.failure.emplace(failure.which(), failure.detail());
+        }
+        co_return found;
+    }
+
     [[nodiscard]] engine_figures figures() const noexcept override {
         engine_figures sizes;
         sizes.store_bytes = file_size(settings_.path);
@@ -344,9 +359,14 @@ private:
     template <auto Operation, class... Arguments>
     awaitable<result_of<Operation, reader, Arguments...>>
     run_read(deadline_t deadline, Arguments... arguments) {
-        auto work = [... arguments = std::move(arguments)](reader& from) {
+        auto work = [this, ... arguments = std::move(arguments)](reader& from) {
             result_of<Operation, reader, Arguments...> result{};
-            from.in_snapshot([&] { result = call_operation<Operation>(from, arguments...); });
+            try {
+                from.in_snapshot([&] { result = call_operation<Operation>(from, arguments...); });
+            } catch (const error& failure) {
+                incidents_.note_failure({work_kind::read}, failure);
+                throw;
+            }
             return result;
         };
         return readers_.run(std::move(work), deadline);
@@ -372,12 +392,25 @@ private:
         co_await writer_.run(std::move(work), deadline, 1, write_bytes);
     }
 
+    // The flattened path of a publish would otherwise contain the whole recovery from a full disk.
+    [[gnu::noinline]] void require_space() {
+        try {
+            space_.check();
+        } catch (const error& failure) {
+            incidents_.note_failure({work_kind::write}, failure);
+            throw;
+        }
+    }
+
     writer::signals signals() {
         writer::signals tell;
         tell.foreign_commit = [this] { watcher_.poke(); };
         tell.rests = [this] { watcher_.poke(); };
         tell.wal_has_pages = [this](int pages) { checkpointer_.log_has_pages(pages); };
-        tell.disk_full = [this] { static_cast<void>(space_.spend()); };
+        tell.failed = [this](const error& failure) {
+            if (failure.which() == errc::full) static_cast<void>(space_.spend());
+            incidents_.note_failure({work_kind::write}, failure);
+        };
         return tell;
     }
 
@@ -395,6 +428,7 @@ private:
     silent_observer nobody_;
     store_observer& observer_;
     const database_settings settings_;
+    incident_list incidents_;
     held_files files_;
     seen_damage damage_;
     space_reserve space_;

@@ -41,7 +41,8 @@ watcher::watcher(
     change_board& board
 )
     : settings_(settings), poll_interval_(poll_interval), observer_(observer), files_(files),
-      board_(board), signal_(settings.path), trouble_(observer) {
+      board_(board), signal_(settings.path),
+      trouble_(observer, "the store can be watched for changes again") {
     open();
     board_.raise_reported(newest_change(*db_));
     board_.restores().remember(find_newest_publish(*db_));

@@ -37,7 +37,7 @@ writer::writer(
     signals tell
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
-      tell_(std::move(tell)), queue_(options), health_(observer) {
+      tell_(std::move(tell)), queue_(options), health_(observer, "the store accepts writes again") {
     transaction(); // Opening the connection finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
@@ -210,7 +210,7 @@ std::exception_ptr writer::recover(const error& fault) noexcept {
     const bool is_passing = fault.which() == errc::busy || fault.which() == errc::full;
     // A connection that met an I/O fault is not trusted again; the next turn opens another.
     if (!is_usable || !is_passing) transaction_.reset();
-    if (fault.which() == errc::full) tell_.disk_full();
+    tell_.failed(fault);
     health_.bad(fault, fault.detail());
     return std::make_exception_ptr(fault);
 }

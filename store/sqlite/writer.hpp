@@ -22,7 +22,7 @@ public:
         std::function<void()> foreign_commit;   // Somebody else committed since the last turn.
         std::function<void()> rests;            // From now on it does not look for such.
         std::function<void(int)> wal_has_pages; // After a commit of ours.
-        std::function<void()> disk_full;        // A write has failed for lack of space.
+        std::function<void(const error&)> failed;
     };
 
     writer(

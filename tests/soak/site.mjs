@@ -62,6 +62,6 @@ export async function startSite(owner, engine, plan) {
 /** It runs, and its log has none of the lines that mean a fault of the program. */
 export function assertSound(gateway) {
   assert.ok(gateway.isRunning, `a gateway has ended by itself: ${gateway.stderr.slice(-800)}`);
-  const fault = /^.*(a request failed|a job failed).*$/m.exec(gateway.stderr);
+  const fault = /^.*(a request failed|a job failed|(error|warning) health ).*$/m.exec(gateway.stderr);
   assert.ok(!fault, `a gateway has logged: ${fault?.[0]}`);
 }

@@ -122,6 +122,7 @@ export async function psqlOk(url, sql, seconds) {
 
 /** The folder of the server's programs. */
 export function binaries() {
+  if (env.STREAMLD_TEST_POSTGRES_BIN) return env.STREAMLD_TEST_POSTGRES_BIN;
   const debian = "/usr/lib/postgresql";
   const versions = existsSync(debian) ? readdirSync(debian).sort((a, b) => a - b) : [];
   const found = versions.map((version) => join(debian, version, "bin")).filter((bin) => existsSync(join(bin, "initdb")));

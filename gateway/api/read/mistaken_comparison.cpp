@@ -40,7 +40,7 @@ read_newest_in_stream(shard_services& shard, const std::string& stream) {
 boost::asio::awaitable<store::event_page>
 read_newest_in_pattern(shard_services& shard, const access& rights, const name_pattern& names) {
     const read_queue::slot engine = co_await shard.hub.queue.take_slot();
-    const hub_limits& limits = shard.hub.limits();
+    const hub_limits limits = shard.hub.queue.limits_for(engine);
     const store::journal_request only_head{.entries_max = 0};
     const auto journal = co_await engine->read_journal(only_head, read_deadline(limits));
     slice_request wanted{.prefix = names.prefix};

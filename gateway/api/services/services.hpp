@@ -17,6 +17,7 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "retention/leases.hpp"
+#include "store/read_priority.hpp"
 
 #include <atomic>
 #include <functional>
@@ -54,9 +55,13 @@ struct shared_services {
     const mirror::status* mirroring = nullptr; // Null unless the gateway is a mirror.
     std::function<std::string(const metrics_filter&)> metrics_text; // Renders /metrics.
 
+    // Reads through these views of the engine do not wait behind those of clients.
+    store::engine& live_engine = store::with_priority(engine, store::read_priority::live);
+    store::engine& service_engine = store::with_priority(engine, store::read_priority::service);
+
     auth::tickets tickets{authenticator, engine.secret()};
-    journal_follower journal{engine, fanout};
-    store_sampler sampler{engine};
+    journal_follower journal{live_engine, fanout};
+    store_sampler sampler{service_engine};
     shared_limits limits;
     retention::lease_registry leases;
     std::atomic<bool> is_leaving{false};  // SIGTERM has arrived, so /readyz fails.
@@ -88,7 +93,7 @@ struct shard_services {
     streamld::hub hub;
     // A second limit, for the reads that writes need and for those of mirrors, which also copy
     // revocations. Neither may wait behind subscribers.
-    read_queue writer_reads{shared.engine, turn, counters, hub.limits()};
+    read_queue writer_reads{shared.service_engine, turn, counters, hub.limits()};
     pattern_feeds feeds{hub, shared.journal};
     streamld::publisher publisher{
         shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};

@@ -143,7 +143,7 @@ finding check_readiness(const patient& who) {
     auto body = http_client::object_in(answer).value_or(boost::json::object());
     const auto* replica = body["replica"].if_object();
     if (replica != nullptr && answer.status == 200) return check_replica(*replica);
-    if (answer.status == 200) return {"", verdict::good, "the gateway can write to its store"};
+    if (answer.status == 200) return {"", verdict::good, "the gateway is ready"};
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }
 

@@ -125,7 +125,8 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
         const slice_request wanted = request_for(key, found.from, start.granted);
         const std::int64_t value = start.point.value;
         const search_cursor last = start.search.value_or(search_cursor{value});
-        auto search = is_last ? locate_last(*engine, hub_.limits(), wanted, key.view, last)
+        const hub_limits remaining = hub_.queue.limits_for(engine);
+        auto search = is_last ? locate_last(*engine, remaining, wanted, key.view, last)
                               : locate_since(*engine, hub_, wanted, value);
         const located_start located = co_await std::move(search);
         found.from.place = located.place;
@@ -278,9 +279,10 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
 boost::asio::awaitable<pattern_feeds::slice_ptr>
 pattern_feeds::read_page(feed_ptr feed, slice_request wanted) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
+    const hub_limits remaining = hub_.queue.limits_for(engine);
     auto reading = feed->timer
-                       ? read_conflated_slice(*engine, hub_.reads.latest(), hub_.limits(), wanted)
-                       : read_slice(*engine, hub_.limits(), wanted);
+                       ? read_conflated_slice(*engine, hub_.reads.latest(), remaining, wanted)
+                       : read_slice(*engine, remaining, wanted);
     journal_slice slice = co_await std::move(reading);
     co_return std::make_shared<shared_slice>(wanted.from, std::move(slice), hub_.limits());
 }
@@ -298,7 +300,8 @@ boost::asio::awaitable<std::vector<read_signal>>
 pattern_feeds::late_gaps(feed_ptr feed, journal_position end, name_set_ptr granted) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
     slice_request wanted = request_for(feed->key, std::move(end), granted);
-    co_return co_await read_late_gaps(*engine, hub_.limits(), std::move(wanted));
+    const hub_limits remaining = hub_.queue.limits_for(engine);
+    co_return co_await read_late_gaps(*engine, remaining, std::move(wanted));
 }
 
 void pattern_feeds::notify_all() noexcept {

@@ -108,7 +108,7 @@ private:
             requests.push_back(request_for(info));
         const read_queue::slot engine = co_await hub_.queue.take_slot();
         auto pages = co_await engine->read_many(
-            std::move(requests), limits_.page_bytes_max - bytes_, read_deadline(limits_)
+            std::move(requests), limits_.page_bytes_max - bytes_, engine.deadline
         );
         std::ranges::move(pages, std::back_inserter(ahead_));
     }
@@ -143,8 +143,9 @@ skip_harmless_floors(hub& owner, const std::string& key, journal_slice& slice) {
 boost::asio::awaitable<bool> has_partial_table(hub& owner, slice_request wanted) {
     for (const search_timer total(owner.limits()); !total.has_expired();) {
         const read_queue::slot engine = co_await owner.queue.take_slot();
-        const search_timer step(owner.limits());
-        auto tables = co_await next_table_streams(*engine, owner.limits(), wanted, step);
+        const hub_limits remaining = owner.queue.limits_for(engine);
+        const search_timer step(remaining);
+        auto tables = co_await next_table_streams(*engine, remaining, wanted, step);
         if (tables.empty()) co_return false;
         wanted.from.place.table_stream = tables.back().stream;
         const auto partial = co_await owner.losses.partial_tables(std::move(tables), wanted.key);
@@ -161,7 +162,8 @@ boost::asio::awaitable<journal_slice> read_table_slice(hub& owner, slice_request
     std::vector<store::stream_info> streams;
     {
         const read_queue::slot engine = co_await owner.queue.take_slot();
-        streams = co_await next_table_streams(*engine, limits, wanted, timer);
+        const hub_limits remaining = owner.queue.limits_for(engine);
+        streams = co_await next_table_streams(*engine, remaining, wanted, timer);
         slice.verdict = co_await rewind_heads(*engine, limits, wanted.from, streams, timer);
     }
     if (slice.verdict != store::verdict::resolvable) co_return slice;

@@ -1,7 +1,7 @@
 #pragma once
 // Limits the number of concurrent reads that one shard makes for its clients, and batches pages
-// while the store is busy. A read always begins after it was requested. Background services and
-// health checks use the engine directly, so they never wait here. Single thread.
+// while the store is busy. A read always begins after it was requested, and its deadline includes
+// its wait here. Background services and health checks use the engine directly. Single thread.
 
 #include "base/nursery.hpp"
 #include "hub/hub_limits.hpp"
@@ -26,12 +26,20 @@ class read_queue {
 
 public:
     /// Access to the engine for one read at a time.
-    using slot = std::unique_ptr<store::engine, releaser>;
+    struct slot : std::unique_ptr<store::engine, releaser> {
+        store::deadline_t deadline{};
+    };
 
     read_queue(store::engine& log, turn& owner, probes& counters, const hub_limits& limits);
 
-    /// Callers get their slots in the order of arrival. Throws errc::busy at `until`.
-    boost::asio::awaitable<slot> take_slot(store::deadline_t until = store::deadline_t::max());
+    /// Callers get their slots in the order of arrival. Throws errc::busy when too little time is
+    /// left for a read that must end at `until`.
+    boost::asio::awaitable<slot> take_slot(store::deadline_t until);
+
+    boost::asio::awaitable<slot> take_slot() { return take_slot(deadline()); }
+
+    /// The limits for a search of several steps, less the time that it has waited for its slot.
+    [[nodiscard]] hub_limits limits_for(const slot& taken) const;
 
     /// Invokes `operation` with the engine, the arguments and `until`, while it holds a slot.
     template <class Operation, class... Arguments>
@@ -45,7 +53,9 @@ public:
     boost::asio::awaitable<store::event_page> read(store::read_request request, read_lane lane);
 
     /// The same for a page that is probably full, and therefore gains nothing from a batch.
-    boost::asio::awaitable<store::event_page> read_alone(store::read_request request);
+    boost::asio::awaitable<store::event_page> read_alone(store::read_request request) {
+        return read_page(std::move(request), read_lane::history, deadline());
+    }
 
     /// Also returns the head of a deleted stream.
     boost::asio::awaitable<store::stream_bounds> bounds(std::string stream);
@@ -75,11 +85,18 @@ private:
     lane_state& state_of(read_lane lane) { return lanes_.at(static_cast<std::size_t>(lane)); }
 
     boost::asio::awaitable<void> serve(read_lane lane);
-    boost::asio::awaitable<void> read_batch(lane_state& lane, store::engine& engine);
+    boost::asio::awaitable<void> read_batch(read_lane lane);
+    boost::asio::awaitable<store::event_page>
+    read_page(store::read_request request, read_lane lane, store::deadline_t until);
+    boost::asio::awaitable<slot> wait_for_slot(store::deadline_t until);
+    void fail_late(lane_state& lane, const std::exception_ptr& fault);
+    [[nodiscard]] store::engine& engine_of(read_lane lane) const noexcept;
+    [[nodiscard]] store::deadline_t latest_start(store::deadline_t until) const noexcept;
     [[nodiscard]] slot occupy_slot() noexcept;
     void release_slot() noexcept;
 
     store::engine& engine_;
+    store::engine& live_engine_;
     turn& turn_;
     probes& probes_;
     const hub_limits& limits_;

@@ -62,7 +62,7 @@ add_earlier_losses(hub& owner, opening& found, const open_request& request) {
 /// kept event, the read begins at the floor, as for a whole table.
 boost::asio::awaitable<void> locate_row(hub& owner, opening& found, const open_request& request) {
     const read_queue::slot engine = co_await owner.queue.take_slot();
-    const store::deadline_t deadline = owner.queue.deadline();
+    const store::deadline_t deadline = engine.deadline;
     const store::start_point last{store::start_kind::last, 1, {}};
     const auto newest = co_await engine->locate(request.stream, last, request.key, deadline);
     const store::stream_bounds& bounds = found.bounds = newest.info.bounds;
@@ -98,9 +98,8 @@ boost::asio::awaitable<void> locate_start(hub& owner, opening& found, const open
         start_at_oldest(found, std::max<offset_t>(found.bounds.head - request.start.value, 0));
     } else {
         const read_queue::slot engine = co_await owner.queue.take_slot();
-        store::position place = co_await engine->locate(
-            request.stream, request.start, request.key, owner.queue.deadline()
-        );
+        store::position place =
+            co_await engine->locate(request.stream, request.start, request.key, engine.deadline);
         const bool is_cut =
             co_await owner.losses.reaches_horizon(place, request.start, request.key);
         found.bounds = std::move(place.info.bounds);

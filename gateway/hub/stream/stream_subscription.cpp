@@ -118,7 +118,7 @@ boost::asio::awaitable<bool> stream_subscription::adopt_copy_epoch() {
     if (!hub_.limits().mirrored.has(name())) co_return false;
     const std::vector<std::string> names(1, store::previous_epoch_attribute);
     const read_queue::slot engine = co_await hub_.queue.take_slot();
-    const auto copy = co_await engine->describe(name(), names, hub_.queue.deadline());
+    const auto copy = co_await engine->describe(name(), names, engine.deadline);
     const auto record = copy.attributes.find(store::previous_epoch_attribute);
     const offset_t known = std::max(position(), cursor_.latest_through());
     if (record == copy.attributes.end() || !store::is_shared_history(record->second, epoch_, known))

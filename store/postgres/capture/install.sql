@@ -335,7 +335,8 @@ BEGIN
         UNION ALL
         SELECT format('
             GRANT EXECUTE ON FUNCTION streamld.capture_backlog, streamld.capture_relay, streamld.capture_newest_queued,
-                streamld.capture_stamp, streamld.capture_inspect, streamld.capture_check_heads, streamld.capture_check_queue TO %1$s;
+                streamld.capture_stamp, streamld.capture_inspect, streamld.capture_check_heads, streamld.capture_check_queue,
+                streamld.capture_oldest_stream TO %1$s;
             GRANT SELECT ON streamld.capture, streamld.capture_condition, streamld.capture_problems, streamld.capture_status TO %1$s',
             coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
         FROM aclexplode((SELECT relacl FROM pg_class WHERE oid = 'streamld.event'::regclass)) AS a

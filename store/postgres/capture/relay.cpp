@@ -30,8 +30,10 @@ constexpr std::chrono::minutes status_age_max{1};
 constexpr std::size_t grown_streams_max = 10'000;
 constexpr std::chrono::seconds queue_check_interval_min{30};
 constexpr std::chrono::minutes queue_check_interval_max{5};
+constexpr std::chrono::seconds suspicious_backlog_age{5};
 
-/// Returns the serial of the stream's newest queued change up to `through`, or an empty string.
+} // namespace
+
 boost::asio::awaitable<std::string>
 find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
     query find_objects(find_capture_generation);
@@ -45,19 +47,17 @@ find_newest_queued(connection& db, std::string stream, std::string through, dead
     co_return newest.text(0, 0);
 }
 
-} // namespace
-
 capture_relay::capture_relay(
     engine_loop& loop,
-    pool& background,
+    pool& connections,
     const restore_detector& restores,
     std::function<void()> on_published,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), background_(background), restores_(restores),
-      on_published_(std::move(on_published)), observer_(observer),
-      notifies_(options.postgres.notify), is_read_only_(options.postgres.is_read_only),
+    : loop_(loop), pool_(connections), restores_(restores), on_published_(std::move(on_published)),
+      observer_(observer), notifies_(options.postgres.notify),
+      is_read_only_(options.postgres.is_read_only),
       inspection_interval_(
           is_read_only_ ? relay_pause_max
                         : std::clamp(options.poll_interval, relay_pause, relay_pause_max)
@@ -105,10 +105,12 @@ boost::asio::awaitable<void> capture_relay::run() {
         pause = relay_pause_max;
         try {
             pause = co_await take_step();
+            failure_.reset();
         } catch (const postgres_fault& fault) {
+            failure_.emplace(fault.which(), fault.detail());
             log_fault(fault);
-        } catch (const error&) {
-            // No connection was free. The changes stay in the queue.
+        } catch (const error& failure) {
+            failure_ = failure;
         }
     }
 }
@@ -116,7 +118,7 @@ boost::asio::awaitable<void> capture_relay::run() {
 /// Publishes one batch for each capture. Returns the pause before the next step.
 boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     const auto until = clock::now() + relay_inspection_timeout;
-    const lease db = co_await background_.acquire(until);
+    const lease db = co_await pool_.acquire(workload::upkeep, until);
     if (clock::now() >= next_inspection_) co_await inspect(*db, until);
     if (!has_captures_ || !restores_.is_verified()) co_return inspection_interval_;
 
@@ -124,6 +126,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     query find_pending(capture_queries_for(generation_).backlog);
     find_pending.allow_prepare();
     const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
+    note_backlog(pending);
     if (pending.rows() == 0) {
         // Without the list of progress.sql, the poll passes the rows that a snapshot retains.
         const auto elapsed = std::chrono::duration_cast<milliseconds>(clock::now() - started);
@@ -185,6 +188,44 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     pipeline.emplace_back("SELECT streamld.capture_inspect()");
     pipeline.emplace_back(queries::commit);
     co_await db.exchange(std::move(pipeline), until);
+}
+
+void capture_relay::note_backlog(const result& pending) {
+    std::set<std::string_view> waiting;
+    for (int row = 0; row < pending.rows(); ++row)
+        waiting.insert(pending.bytes(row, 0));
+    const auto now = clock::now();
+    for (auto& [capture, empty_at] : empty_at_)
+        if (!waiting.contains(capture)) empty_at = now;
+}
+
+std::vector<std::string> capture_relay::take_delayed() {
+    std::vector<std::string> delayed;
+    const auto now = clock::now();
+    auto known = std::exchange(empty_at_, {});
+    if (is_read_only_) return delayed;
+    for (const capture_status& capture : captures_) {
+        const deadline_t empty_at = known.try_emplace(capture.stream, now).first->second;
+        const bool is_delayed = now - empty_at >= suspicious_backlog_age;
+        empty_at_.emplace(capture.stream, is_delayed ? now : empty_at);
+        if (is_delayed) delayed.push_back(capture.stream);
+    }
+    return delayed;
+}
+
+boost::asio::awaitable<std::string>
+capture_relay::find_delayed_stream(connection& db, std::string capture, deadline_t until) const {
+    const auto status = std::ranges::find(captures_, capture, &capture_status::stream);
+    if (status == captures_.end() || !status->streams.is_prefix) co_return capture;
+    query find_oldest("SELECT streamld.capture_oldest_stream($1)");
+    find_oldest.text(capture);
+    try {
+        const result oldest = co_await ask(db, std::move(find_oldest), until);
+        co_return oldest.is_null(0, 0) ? capture : oldest.text(0, 0);
+    } catch (const postgres_fault& fault) {
+        if (fault.which() != errc::foreign) throw; // An earlier script lacks the function.
+    }
+    co_return capture;
 }
 
 void capture_relay::note_growth(std::string_view stream) {
@@ -263,7 +304,9 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
 
 void capture_relay::log_fault(const postgres_fault& fault) {
     // The watcher reports lost connections.
-    if (!has_captures_ || fault.ends_connection() || clock::now() < next_fault_log_) return;
+    if (!has_captures_ || fault.ends_connection() || fault.is_read_only() ||
+        clock::now() < next_fault_log_)
+        return;
     next_fault_log_ = clock::now() + std::chrono::minutes(1);
     observer_.warning("cannot publish captured changes, which remain queued: " + fault.for_log());
 }

@@ -12,20 +12,27 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace streamld::store::postgres {
 
 class caller_lane;
 class restore_detector;
 
+/// Returns the serial of the stream's newest queued change up to `through`, or an empty string.
+/// "NaN" is greater than all serials.
+boost::asio::awaitable<std::string>
+find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until);
+
 class capture_relay {
 public:
     /// `on_published` is called after each step that has found queued changes.
     capture_relay(
         engine_loop& loop,
-        pool& background,
+        pool& connections,
         const restore_detector& restores,
         std::function<void()> on_published,
         store_observer& observer,
@@ -42,6 +49,18 @@ public:
     void note_growth(std::string_view stream);
     void note_unknown_growth() noexcept;
 
+    /// Returns the captures whose queue has not been seen empty for some seconds, and starts that
+    /// time again. They may only be busy.
+    [[nodiscard]] std::vector<std::string> take_delayed();
+
+    /// Returns the capture's stream. For a template, it is the one whose changes have waited
+    /// longest.
+    boost::asio::awaitable<std::string>
+    find_delayed_stream(connection& db, std::string capture, deadline_t until) const;
+
+    /// Why the last step has failed, if it has.
+    [[nodiscard]] const std::optional<error>& failure() const noexcept { return failure_; }
+
 private:
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<std::chrono::milliseconds> take_step();
@@ -49,10 +68,11 @@ private:
     boost::asio::awaitable<void> check_grown_streams(connection& db);
     boost::asio::awaitable<void> check_queue(connection& db);
     boost::asio::awaitable<bool> drain(connection& db, std::string stream);
+    void note_backlog(const result& pending);
     void log_fault(const postgres_fault& fault);
 
     engine_loop& loop_;
-    pool& background_;
+    pool& pool_;
     const restore_detector& restores_;
     const std::function<void()> on_published_;
     store_observer& observer_;
@@ -63,6 +83,8 @@ private:
     deadline_t next_queue_check_{};
     deadline_t next_fault_log_{};
     std::map<std::string, std::string> cursors_; // For each capture, the last stream visited.
+    std::map<std::string, deadline_t> empty_at_; // For each capture; see take_delayed().
+    std::optional<error> failure_;
     capture_generation generation_ = capture_generation::none;
     capture_list captures_;
     std::string stamp_; // Of captures_. Empty if the status must be read again.

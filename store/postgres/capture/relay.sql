@@ -57,6 +57,21 @@ BEGIN
 END
 $$;
 
+-- Returns the stream with the oldest of a capture's queued changes, or NULL. It examines only a sample of a long queue.
+CREATE OR REPLACE FUNCTION streamld.capture_oldest_stream(p_capture text)
+RETURNS text
+LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $$
+BEGIN
+    RETURN (
+        SELECT stream
+        FROM (SELECT e.* FROM streamld.capture_scope, streamld.capture_entries(low, high) AS e WHERE capture = p_capture LIMIT 10000) AS sample
+        ORDER BY serial
+        LIMIT 1);
+END
+$$;
+
 CREATE OR REPLACE FUNCTION streamld.capture_count_failures(p_capture text, p_problem text, p_changes bigint, p_key text)
 RETURNS void
 LANGUAGE plpgsql

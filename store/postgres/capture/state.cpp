@@ -14,7 +14,8 @@ const char* const find_capture_generation = R"(
         has_function_privilege(to_regproc('streamld.capture_check_queue'), 'EXECUTE'))";
 
 const char* const find_capture_updates = R"(
-    SELECT is_owner AND (strpos(prosrc, 'capture_queued') = 0 OR to_regproc('streamld.capture_check_queue') IS NULL),
+    SELECT is_owner AND (strpos(prosrc, 'capture_queued') = 0 OR to_regproc('streamld.capture_check_queue') IS NULL
+            OR to_regproc('streamld.capture_oldest_stream') IS NULL AND EXISTS (SELECT FROM streamld.capture WHERE stream_id = 0)),
         is_owner AND to_regclass('streamld.capture_queue_written') IS NULL AND (
             EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'streamld.capture_queue'::regclass AND attname = 'written')
             OR NOT EXISTS (SELECT FROM pg_publication_tables WHERE schemaname = 'streamld' AND tablename = 'capture_queue'))

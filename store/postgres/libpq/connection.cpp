@@ -148,7 +148,7 @@ asio::awaitable<std::vector<result>> connection::exchange(
             co_await exchange(std::move(queries), deadline, limits, recovery);
         co_return retried;
     }
-    const bool is_read_only = got.fault && got.fault->sqlstate() == "25006";
+    const bool is_read_only = got.fault && got.fault->is_read_only();
     if (is_read_only && is_commit && is_begin) {
         co_await pipeline_->recover("ROLLBACK", deadline);
         pipeline_->require_unbroken();

@@ -63,6 +63,9 @@ public:
         const char* recovery = "ROLLBACK"
     );
 
+    /// The next exchange() sets the limits of the session, even if they become shorter.
+    void forget_session_limits() noexcept { session_limit_ = {}; }
+
     /// Runs any number of statements outside pipeline mode, and discards their results. Unlike
     /// exchange(), it does not roll back a failed transaction, or report an unconfirmed commit.
     boost::asio::awaitable<void> run_script(std::string sql, deadline_t deadline);

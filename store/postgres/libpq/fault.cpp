@@ -78,10 +78,15 @@ postgres_fault::postgres_fault(
 
 bool postgres_fault::ends_connection() const noexcept {
     if (sqlstate_.empty()) return true;
-    constexpr std::array<std::string_view, 5> ends{"57P", "08", "25006", "25P03", "25P04"};
+    constexpr std::array<std::string_view, 4> ends{"57P", "08", "25P03", "25P04"};
     for (const std::string_view prefix : ends)
         if (sqlstate_.starts_with(prefix)) return true;
     return false;
+}
+
+bool postgres_fault::is_rejection() const noexcept {
+    if (may_have_committed()) return false;
+    return which() == errc::invalid_payload || meaning_of(sqlstate_).prefix.empty();
 }
 
 bool postgres_fault::may_have_committed() const noexcept {

@@ -31,9 +31,13 @@ public:
     /// All there is to say, for the log.
     [[nodiscard]] std::string for_log() const { return detail() + ": " + words_; }
 
-    /// The connection must not be used again: it broke, the server is going (57P01, 57P02, 57P03)
-    /// or it is not (any longer) the one that takes writes (25006).
+    /// The connection must not be used again: it broke, or the server has ended the session.
     [[nodiscard]] bool ends_connection() const noexcept;
+
+    [[nodiscard]] bool is_read_only() const noexcept { return sqlstate_ == "25006"; }
+
+    /// The server works but objects to the statement, as a trigger or a constraint does.
+    [[nodiscard]] bool is_rejection() const noexcept;
 
     /// The statements may have taken effect: the connection broke, or no standby has confirmed what
     /// is committed here.

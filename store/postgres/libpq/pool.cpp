@@ -1,7 +1,7 @@
 #include "store/postgres/libpq/pool.hpp"
 
 #include <algorithm>
-#include <exception>
+#include <tuple>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -12,275 +12,299 @@ namespace asio = boost::asio;
 using clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
+constexpr std::size_t reserved_connections_max = 4;
+constexpr std::size_t idle_connections_min = 2; // The server may be full when they are needed.
+
 // How long connecting is not tried again after it has failed.
-constexpr milliseconds connect_pause_least{100};
-constexpr milliseconds connect_pause_most{500}; // Adds to the duration of a failover.
-constexpr milliseconds full_server_pause_most{2000};
+constexpr milliseconds connect_pause_min{100};
+constexpr milliseconds connect_pause_max{500}; // Adds to the duration of a failover.
+constexpr milliseconds full_server_pause_max{2000};
+
+constexpr milliseconds renewal_pause_min{500};
+constexpr milliseconds renewal_pause_max{8000};
 
 // How often a waiter checks whether an overdue connection is answered, or a full server has room.
 constexpr milliseconds recheck_interval{100};
 
-// A connect that was given less time than this and used it up says nothing about the database.
-constexpr milliseconds fair_patience{1000};
+// An attempt to connect that times out sooner than this says nothing about the database.
+constexpr milliseconds significant_timeout{1000};
+
+/// The others must not wait for the watcher, because they are the watcher or coordinate with it.
+bool needs_admission(workload kind) noexcept {
+    return kind != workload::watch && kind < workload::probe;
+}
 
 } // namespace
-
-// ---------------------------------------------------------------- lease
-
-lease::lease(pool& owner, std::unique_ptr<connection> lent, std::uint64_t generation) noexcept
-    : owner_(owner.self_), lent_(std::move(lent)), generation_(generation) {}
-
-lease::lease(lease&& other) noexcept = default;
 
 lease& lease::operator=(lease&& other) noexcept {
     if (this == &other) return *this;
     give_back();
     owner_ = std::move(other.owner_);
-    lent_ = std::move(other.lent_);
-    generation_ = other.generation_;
+    entry_ = std::move(other.entry_);
     return *this;
-}
-
-lease::~lease() {
-    give_back();
 }
 
 void lease::give_back() noexcept {
     const auto owner = std::exchange(owner_, nullptr);
-    auto lent = std::exchange(lent_, nullptr);
-    if (lent && *owner != nullptr) (*owner)->take_back(std::move(lent), generation_);
+    entry returned = std::exchange(entry_, {});
+    if (owner && *owner != nullptr) (*owner)->take_back(std::move(returned));
 }
 
-// ---------------------------------------------------------------- pool
+/// Keeps a waiter in its queue for as long as its coroutine exists.
+class pool::queue_place {
+public:
+    queue_place(std::shared_ptr<std::list<waiter>> queue, const asio::any_io_executor& loop)
+        : queue_(std::move(queue)), own_(queue_->emplace(queue_->end(), loop)) {}
 
-pool::pool(asio::any_io_executor loop, const dsn& where, std::size_t connections_max)
-    : loop_(std::move(loop)), where_(where), connections_max_(connections_max) {
-    group_->members.push_back(this);
-}
+    queue_place(const queue_place&) = delete;
+    queue_place& operator=(const queue_place&) = delete;
+
+    ~queue_place() {
+        const lease unused = std::move(own_->granted); // Its return searches the queue.
+        queue_->erase(own_);
+    }
+
+    [[nodiscard]] waiter* operator->() const noexcept { return &*own_; }
+
+private:
+    std::shared_ptr<std::list<waiter>> queue_;
+    std::list<waiter>::iterator own_;
+};
+
+pool::pool(asio::any_io_executor loop, const dsn& where, pool_limits limits)
+    : loop_(std::move(loop)), where_(where), limits_(limits) {}
 
 pool::~pool() {
     *self_ = nullptr;
-    std::erase(group_->members, this);
 }
 
-void pool::join_group_of(const pool& other) {
-    std::erase(group_->members, this);
-    group_ = other.group_;
-    group_->members.push_back(this);
-}
-
-asio::awaitable<lease> pool::acquire(deadline_t deadline) {
-    std::unique_ptr<connection> lent;
-    std::uint64_t generation = 0;
-    while (!lent) {
-        co_await take_seat(deadline);
-        generation = generation_;
-        lent = take_idle();
+asio::awaitable<lease> pool::acquire(workload kind, deadline_t deadline) {
+    const auto now = clock::now();
+    const deadline_t wait_until = deadline > now ? deadline - (deadline - now) / 10 : deadline;
+    close_expired();
+    for (;;) {
+        lease granted = state_of(kind).queue->empty() ? try_grant(kind) : lease();
+        if (!granted) granted = co_await wait_for_grant(kind, wait_until);
+        entry& own = granted.entry_;
+        const bool must_open = !own.db;
         try {
-            const bool is_new = std::exchange(has_adopted_, false) || !lent;
-            if (!lent) lent = co_await open(deadline);
-            if (admit_) co_await admit_(deadline, is_new);
+            if (must_open) own.db = co_await open(deadline);
         } catch (const postgres_fault& fault) {
-            leave_seat();
-            // If the server is full, wait for one of the group's connections.
             if (!fault.is_full_server() || !must_share()) throw;
-        } catch (...) {
-            leave_seat();
-            throw;
+            continue;
         }
-    }
-    ++working_;
-    lease granted(*this, std::move(lent), generation);
-    if (is_closed_) throw error(errc::closed);
-    co_return granted;
-}
-
-/// Holds a turn for as long as its coroutine exists, which may be shorter than its wait.
-class pool::place {
-public:
-    place(std::shared_ptr<std::list<turn>> line, const asio::any_io_executor& loop)
-        : line_(std::move(line)), own_(line_->emplace(line_->end(), loop)) {}
-
-    place(const place&) = delete;
-    place& operator=(const place&) = delete;
-
-    ~place() { line_->erase(own_); }
-
-    [[nodiscard]] turn& own() const noexcept { return *own_; }
-
-private:
-    std::shared_ptr<std::list<turn>> line_;
-    std::list<turn>::iterator own_;
-};
-
-asio::awaitable<void> pool::take_seat(deadline_t deadline) {
-    if (is_closed_) throw error(errc::closed);
-    forget_answered();
-    adopt_idle_connection();
-    if (lent_ < seats()) {
-        ++lent_;
-        show_count();
-        co_return;
-    }
-    const place waiting(line_, loop_);
-    turn& own = waiting.own();
-    // A seat that was given is kept, also where the deadline or close() came at the same time.
-    while (!own.has_seat) {
-        if (is_closed_) throw error(errc::closed);
-        if (clock::now() >= deadline)
-            throw error(errc::busy, "no database connection became available in time");
-        const bool must_recheck = !overdue_.empty() || last_fault_.has_value();
-        const auto wake_at = must_recheck ? clock::now() + recheck_interval : deadline;
-        co_await own.came.wait(std::min(deadline, wake_at));
-        forget_answered();
-        adopt_idle_connection();
-        offer_seats();
+        if (admit_ && needs_admission(kind)) {
+            co_await admit_(kind, deadline, own.is_new);
+            own.is_new = false;
+        }
+        if (must_open && is_write(kind) && !leaves_reader(idle_.size(), in_use_ - 1)) continue;
+        own.is_working = true;
+        ++(is_write(kind) ? writing_ : reading_);
+        co_return granted;
     }
 }
 
-// An overdue connection keeps its seat, since the server keeps the session: else each publish that
-// gives up while a standby is away would cost the server another one. All but the first: if it is
-// the server that has gone, we must get to the next.
-std::size_t pool::seats() const noexcept {
-    const std::size_t kept = overdue_.empty() ? 0 : overdue_.size() - 1;
-    const std::size_t free = connections_max_ - std::min(kept, connections_max_);
-    return must_share() ? std::min(free, established()) : free;
+// ---------------------------------------------------------------- scheduling
+
+pool::workload_state& pool::state_of(workload kind) noexcept {
+    return workloads_[static_cast<std::size_t>(kind)];
 }
 
-/// True while the server refuses more connections, and the group has some that its pools can share.
+/// The fixed limits leave room for an overdue connection, so that the work can reach a new primary.
+std::size_t pool::limit_of(workload kind) const noexcept {
+    switch (kind) {
+    case workload::live:
+    case workload::service:
+    case workload::history:
+    case workload::write:
+        return limits_.workload_max;
+    case workload::publish:
+        return 2;
+    case workload::journal:
+    case workload::probe:
+    case workload::upkeep:
+        return 3;
+    case workload::held_publish:
+    case workload::watch:
+        break;
+    }
+    return 5;
+}
+
+/// True while the server refuses more connections, and the pool has one that will become free.
 bool pool::must_share() const noexcept {
-    return last_fault_ && last_fault_->is_full_server() && clock::now() < refuse_until_ &&
-           std::ranges::any_of(group_->members, &pool::established);
+    return connect_fault_ && connect_fault_->is_full_server() && clock::now() < next_connect_ &&
+           reading_ + writing_ + idle_.size() > 0;
 }
 
-/// The next pool of the group that waits for its first connection, or null. The search starts after
-/// this pool, so that the pools take turns.
-pool* pool::next_starved() const noexcept {
-    const std::vector<pool*>& members = group_->members;
-    const auto own = static_cast<std::size_t>(std::ranges::find(members, this) - members.begin());
-    for (std::size_t step = 1; step < members.size(); ++step) {
-        pool* const other = members[(own + step) % members.size()];
-        if (other->is_starved() && !other->line_->empty()) return other;
-    }
-    return nullptr;
+bool pool::may_open() const noexcept {
+    return in_use_ + idle_.size() < limits_.connections_max && !must_share();
 }
 
-/// Moves the newest idle connection of `donor` to this pool.
-void pool::adopt_from(pool& donor) noexcept {
-    idle_.push_back(std::move(donor.idle_.back()));
-    donor.idle_.pop_back();
-    donor.show_count();
-    has_adopted_ = true;
-    offer_seats();
+/// Whether a write may have a connection, given the numbers of the other connections.
+bool pool::leaves_reader(std::size_t idle, std::size_t in_use) const noexcept {
+    return idle + reading_ > 0 || (in_use == 0 && !may_open());
 }
 
-void pool::adopt_idle_connection() noexcept {
-    if (!is_starved()) return;
-    // A connection that was just promised to a waiter is not spare.
-    const auto spare = [](const pool* one) {
-        return one->idle_.size() - std::min(one->idle_.size(), one->lent_ - one->working_);
+/// The lease is empty if the workload must wait. It has no connection if the caller must open one.
+lease pool::try_grant(workload kind) noexcept {
+    workload_state& state = state_of(kind);
+    const std::size_t reserved =
+        state.in_use == 0 ? 0 : std::min(limits_.connections_max / 4, reserved_connections_max);
+    lease granted;
+    if (state.in_use >= limit_of(kind) || in_use_ + reserved >= limits_.connections_max)
+        return granted;
+    granted.entry_ = take_idle(kind);
+    if (!granted.entry_.db && !may_open()) return granted;
+    granted.owner_ = self_;
+    granted.entry_.kind = kind;
+    granted.entry_.generation = generation_;
+    state.last_turn = ++turns_;
+    ++state.in_use;
+    open_ = ++in_use_ + idle_.size();
+    return granted;
+}
+
+/// Prefers a session that has the workload's statements and time limits. Among those, it takes the
+/// one that was returned last, so that the others can expire.
+pool::entry pool::take_idle(workload kind) noexcept {
+    const auto has_same_limits = [kind](const entry& idle) {
+        return (idle.kind == workload::upkeep) == (kind == workload::upkeep);
     };
-    pool* const donor = std::ranges::max(group_->members, {}, spare);
-    if (spare(donor) > 0) adopt_from(*donor);
-}
-
-void pool::leave_seat() noexcept {
-    --lent_;
-    offer_seats();
-}
-
-void pool::offer_seats() noexcept {
-    for (turn& waiting : *line_) {
-        if (lent_ >= seats()) break;
-        if (waiting.has_seat) continue;
-        ++lent_;
-        waiting.has_seat = true;
-        waiting.came.notify();
+    const auto fitness = [&](const entry& idle) {
+        return std::tuple(has_same_limits(idle), idle.kind == kind, idle.returned_at);
+    };
+    while (!idle_.empty() && (!is_write(kind) || leaves_reader(idle_.size() - 1, in_use_))) {
+        const auto best = std::ranges::max_element(idle_, {}, fitness);
+        entry taken = std::move(*best);
+        idle_.erase(best);
+        if (!has_same_limits(taken)) taken.db->forget_session_limits();
+        if (taken.db->is_alive()) return taken;
+        report_outage_();
     }
-    show_count();
+    return {};
 }
 
-void pool::forget_answered() noexcept {
-    const auto answered = std::erase_if(overdue_, [](const std::unique_ptr<connection>& each) {
-        return each->may_close();
+asio::awaitable<lease> pool::wait_for_grant(workload kind, deadline_t until) {
+    const queue_place own(state_of(kind).queue, loop_);
+    while (!own->granted) {
+        if (clock::now() >= until)
+            throw error(errc::busy, "no database connection became available in time");
+        const bool must_recheck = !overdue_.empty() || connect_fault_.has_value();
+        const auto wake_at = must_recheck ? clock::now() + recheck_interval : until;
+        close_expired();
+        grant_to_waiters();
+        if (!own->granted) co_await own->wakeup.wait(std::min(until, wake_at));
+    }
+    co_return std::move(own->granted);
+}
+
+/// Each grant goes to the workload whose last one is the oldest, among those that can start.
+void pool::grant_to_waiters() noexcept {
+    std::array<bool, workloads> must_wait{};
+    for (;;) {
+        waiter* next = nullptr;
+        std::size_t chosen = 0;
+        for (std::size_t kind = 0; kind < workloads; ++kind) {
+            const workload_state& state = workloads_[kind];
+            if (must_wait[kind] || (next && state.last_turn >= workloads_[chosen].last_turn))
+                continue;
+            const auto first =
+                std::ranges::find_if(*state.queue, [](const waiter& one) { return !one.granted; });
+            if (first == state.queue->end()) continue;
+            next = &*first;
+            chosen = kind;
+        }
+        if (next == nullptr) break;
+        next->granted = try_grant(static_cast<workload>(chosen));
+        if (next->granted)
+            next->wakeup.notify();
+        else
+            must_wait[chosen] = true;
+    }
+    open_ = in_use_ + idle_.size();
+}
+
+void pool::take_back(entry returned) noexcept {
+    const workload kind = returned.kind;
+    if (std::exchange(returned.is_working, false)) --(is_write(kind) ? writing_ : reading_);
+    returned.returned_at = clock::now();
+    if (returned.db && returned.db->is_overdue()) {
+        overdue_.push_back(std::move(returned));
+        return;
+    }
+    if (returned.db && returned.generation == generation_ && !returned.db->is_in_transaction())
+        idle_.push_back(std::move(returned));
+    release(kind);
+    grant_to_waiters();
+}
+
+void pool::release(workload kind) noexcept {
+    --state_of(kind).in_use;
+    --in_use_;
+}
+
+// ---------------------------------------------------------------- closing and opening
+
+/// The engine acquires a connection at least once per second, so this needs no timer.
+void pool::close_expired() noexcept {
+    while (idle_.size() > idle_connections_min &&
+           idle_.front().returned_at + limits_.idle_max <= clock::now())
+        idle_.erase(idle_.begin());
+    close_overdue(deadline_t::min());
+}
+
+void pool::close_overdue(deadline_t time) noexcept {
+    const auto closed = std::erase_if(overdue_, [&](const entry& each) {
+        const bool has_ended = each.returned_at < time || each.db->may_close();
+        if (has_ended) release(each.kind);
+        return has_ended;
     });
-    if (answered > 0) offer_seats();
+    if (closed > 0) grant_to_waiters();
 }
 
-std::unique_ptr<connection> pool::take_idle() noexcept {
-    // The latest first: the others may rest.
-    while (!idle_.empty()) {
-        auto latest = std::move(idle_.back());
-        idle_.pop_back();
-        if (latest->is_alive()) return latest;
-        tell_outage_();
+void pool::renew_after(const postgres_fault& fault) noexcept {
+    if (fault.is_read_only()) {
+        const auto now = clock::now();
+        if (now < next_renewal_) return;
+        if (now > next_renewal_ + renewal_pause_max) renewal_pause_ = {};
+        renewal_pause_ = std::clamp(renewal_pause_ * 2, renewal_pause_min, renewal_pause_max);
+        next_renewal_ = now + renewal_pause_;
+    } else if (!fault.ends_connection()) {
+        return;
     }
-    return nullptr;
+    ++generation_;
+    idle_.clear();
+    grant_to_waiters();
 }
 
 asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     const auto began = clock::now();
-    if (is_closed_) throw error(errc::closed);
-    if (last_fault_ && began < refuse_until_) {
-        const bool is_back = group_->connected_at > failed_at_ && !last_fault_->is_full_server();
-        if (!is_back) throw postgres_fault(*last_fault_);
-    }
+    if (connect_fault_ && began < next_connect_) throw postgres_fault(*connect_fault_);
     std::unique_ptr<connection> opened;
     try {
         opened = co_await connection::open(loop_, where_, deadline);
     } catch (const postgres_fault& fault) {
-        failed_at_ = std::max(failed_at_, began);
-        if (clock::now() < deadline || deadline - began >= fair_patience) note_failure(fault);
+        const bool is_timeout = clock::now() >= deadline;
+        if (!is_timeout || (deadline - began >= significant_timeout && connected_at_ < began))
+            note_failure(fault);
         throw;
     }
-    group_->connected_at = clock::now();
-    last_fault_.reset();
-    pause_ = {};
+    connect_fault_.reset();
+    connect_pause_ = {};
+    connected_at_ = clock::now();
     co_return opened;
 }
 
 void pool::note_failure(const postgres_fault& fault) noexcept {
     const auto now = clock::now();
-    // Those that began together fail together, and count once.
-    if (last_fault_ && now < refuse_until_) return;
-    const milliseconds most = fault.is_full_server() ? full_server_pause_most : connect_pause_most;
-    pause_ = std::clamp(pause_ * 2, connect_pause_least, most);
-    refuse_until_ = now + pause_;
-    last_fault_.emplace(fault);
-    if (!fault.is_full_server()) tell_outage_();
-}
-
-void pool::take_back(std::unique_ptr<connection> lent, std::uint64_t generation) noexcept {
-    --working_;
-    const bool is_fit = !is_closed_ && generation == generation_ && !lent->is_in_transaction();
-    if (lent->is_overdue() && !is_closed_) {
-        overdue_.push_back(std::move(lent));
-    } else if (is_fit) {
-        idle_.push_back(std::move(lent));
-        if (pool* const starved = next_starved()) starved->adopt_from(*this);
-    }
-    lent.reset();
-    leave_seat();
-}
-
-// One that is on its way to a waiter counts once, as idle and with the waiter's seat.
-void pool::show_count() noexcept {
-    shown_.store(std::min(idle_.size() + lent_, connections_max_) + overdue_.size());
-}
-
-void pool::renew() noexcept {
-    ++generation_;
-    idle_.clear();
-    show_count();
-}
-
-void pool::close() noexcept {
-    is_closed_ = true;
-    idle_.clear();
-    overdue_.clear();
-    show_count();
-    for (turn& waiting : *line_)
-        waiting.came.notify();
+    // Attempts that began together fail together, and count once.
+    if (connect_fault_ && now < next_connect_) return;
+    const milliseconds longest = fault.is_full_server() ? full_server_pause_max : connect_pause_max;
+    connect_pause_ = std::clamp(connect_pause_ * 2, connect_pause_min, longest);
+    next_connect_ = now + connect_pause_;
+    connect_fault_.emplace(fault);
+    if (!fault.is_full_server()) report_outage_();
 }
 
 } // namespace streamld::store::postgres

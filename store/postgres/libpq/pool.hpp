@@ -1,14 +1,19 @@
 #pragma once
-// A bounded set of connections that are opened when needed. One loop, one thread. Whoever waits
-// gets the next free one in turn. A connection that broke, or that the server closed while it lay
-// idle, is thrown away, never lent again; after a failed connect the next tries fail at once for a
-// short while, so an absent database is not stormed. Where the server is full, those that there are
-// serve everybody in turn.
+// Schedules all work of an engine on a bounded set of connections, which it opens on demand.
+//
+//  - Each workload has its own queue and limit. The workloads take turns, so none waits for the
+//    queue of another.
+//  - The last few connections are reserved for the workloads that have none.
+//  - Writes can block indefinitely, so they leave one open connection to the reads, unless the
+//    server allows only one.
+//  - An overdue connection counts until its session has ended.
+//
+// After a failed attempt to connect, the next ones fail at once for a short time. Single thread.
 
 #include "store/postgres/libpq/connection.hpp"
 #include "store/postgres/libpq/signal.hpp"
 
-#include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -21,128 +26,159 @@
 
 namespace streamld::store::postgres {
 
+enum class workload {
+    // These only read. The last three are those of read_priority.
+    watch, // Polls, notifications and diagnoses.
+    live,
+    service,
+    history,
+    // These write.
+    publish,
+    held_publish, // Waits for the lock of a stream.
+    journal,
+    write, // Any other write of a caller.
+    probe,
+    upkeep, // Sweeps and the capture relay, which have longer time limits.
+};
+
+[[nodiscard]] constexpr bool is_write(workload kind) noexcept {
+    return kind >= workload::publish;
+}
+
+struct pool_limits {
+    std::size_t connections_max = 1;
+    std::size_t workload_max = connections_max; // For each workload that callers can enlarge.
+    std::chrono::milliseconds idle_max = std::chrono::minutes(3);
+};
+
 class pool;
 
-/// A connection on loan. Gives it back when it goes; one that is broken or still inside a
-/// transaction is closed instead, and so is one that comes back after the pool is gone. Movable.
+/// The use of a connection. The destructor returns it to the pool, which closes it if it is broken
+/// or inside a transaction. A lease can outlive its pool.
 class lease {
 public:
     lease() = default;
-    lease(lease&& other) noexcept;
+    lease(lease&& other) noexcept = default;
     lease& operator=(lease&& other) noexcept;
-    ~lease();
 
-    [[nodiscard]] connection& operator*() const noexcept { return *lent_; }
+    ~lease() { give_back(); }
 
-    [[nodiscard]] connection* operator->() const noexcept { return lent_.get(); }
+    [[nodiscard]] connection& operator*() const noexcept { return *entry_.db; }
 
-    [[nodiscard]] explicit operator bool() const noexcept { return lent_ != nullptr; }
+    [[nodiscard]] connection* operator->() const noexcept { return entry_.db.get(); }
+
+    [[nodiscard]] explicit operator bool() const noexcept { return owner_ != nullptr; }
 
     void give_back() noexcept;
 
 private:
     friend class pool;
-    lease(pool& owner, std::unique_ptr<connection> lent, std::uint64_t generation) noexcept;
+
+    struct entry {
+        std::unique_ptr<connection> db; // Null until acquire() has opened it.
+        workload kind = workload::watch;
+        std::uint64_t generation = 0;
+        deadline_t returned_at{};
+        bool is_new = true;      // It has not passed an admission yet.
+        bool is_working = false; // acquire() has returned it.
+    };
 
     std::shared_ptr<pool*> owner_; // Points to null once the pool is gone.
-    std::unique_ptr<connection> lent_;
-    std::uint64_t generation_ = 0;
+    entry entry_;
 };
 
 class pool {
 public:
-    /// `where` outlives the pool.
-    pool(boost::asio::any_io_executor loop, const dsn& where, std::size_t connections_max);
+    /// `where` must outlive the pool.
+    pool(boost::asio::any_io_executor loop, const dsn& where, pool_limits limits);
     pool(const pool&) = delete;
     pool& operator=(const pool&) = delete;
-    ~pool(); // Nobody goes on with acquire() after this.
+    ~pool(); // No waiting acquire() may resume afterwards.
 
-    /// Throws postgres_fault, error(errc::busy) where none came free in time, error(errc::closed).
-    boost::asio::awaitable<lease> acquire(deadline_t deadline);
+    /// Throws postgres_fault if it cannot connect, and error(errc::busy) after nine tenths of the
+    /// time. Work that started later would probably become overdue, which costs a connection.
+    boost::asio::awaitable<lease> acquire(workload kind, deadline_t deadline);
 
-    /// Pools of one database and loop form a group. When one has connected, the others retry at
-    /// once. When the server is full, a pool without a connection takes one over from another.
-    void join_group_of(const pool& other);
+    using admission =
+        std::function<boost::asio::awaitable<void>(workload, deadline_t, bool is_new)>;
 
-    using admission = std::function<boost::asio::awaitable<void>(deadline_t, bool is_new)>;
-
-    /// A connection is lent only once `wait` has returned. What that throws, acquire() throws.
+    /// acquire() awaits `wait` before it returns a connection for the work of a caller.
     void admit_by(admission wait) { admit_ = std::move(wait); }
 
-    /// `tell` hears when a connection is found dead, or none can be made. It must not throw.
-    void on_outage(std::function<void()> tell) { tell_outage_ = std::move(tell); }
+    /// `report` is called when a connection is found dead, or none can be made. It must not throw.
+    void on_outage(std::function<void()> report) { report_outage_ = std::move(report); }
 
-    /// Closes the idle ones and, on their return, those on loan: the server has changed its role.
-    void renew() noexcept;
+    /// Replaces all connections if the fault suggests that the address now leads to another server.
+    /// While the server stays read-only, that happens less and less often.
+    void renew_after(const postgres_fault& fault) noexcept;
 
-    /// Refuses from now on; connections close as they come back.
-    void close() noexcept;
+    [[nodiscard]] bool has_overdue() const noexcept { return !overdue_.empty(); }
 
-    /// Idle, on loan or being made. Any thread.
-    [[nodiscard]] std::size_t open_connections() const noexcept { return shown_.load(); }
+    /// Closes the connections that became overdue before `time`.
+    void close_overdue(deadline_t time) noexcept;
+
+    /// Includes those that are being opened. Any thread.
+    [[nodiscard]] std::size_t open_connections() const noexcept { return open_.load(); }
 
 private:
     friend class lease;
+    using entry = lease::entry;
 
-    /// Somebody's place in the line for a seat.
-    struct turn {
-        explicit turn(const boost::asio::any_io_executor& loop) : came(loop) {}
+    struct waiter {
+        explicit waiter(const boost::asio::any_io_executor& loop) : wakeup(loop) {}
 
-        signal came;
-        bool has_seat = false;
+        signal wakeup;
+        lease granted;
     };
 
-    struct group {
-        std::vector<pool*> members;
-        deadline_t connected_at{};
+    struct workload_state {
+        std::shared_ptr<std::list<waiter>> queue = std::make_shared<std::list<waiter>>();
+        std::size_t in_use = 0;
+        std::uint64_t last_turn = 0;
     };
 
-    class place;
+    class queue_place;
 
-    boost::asio::awaitable<void> take_seat(deadline_t deadline);
-    boost::asio::awaitable<std::unique_ptr<connection>> open(deadline_t deadline);
-
-    [[nodiscard]] std::size_t established() const noexcept { return working_ + idle_.size(); }
-
-    [[nodiscard]] bool is_starved() const noexcept { return established() == 0 && must_share(); }
-
+    [[nodiscard]] workload_state& state_of(workload kind) noexcept;
+    [[nodiscard]] std::size_t limit_of(workload kind) const noexcept;
     [[nodiscard]] bool must_share() const noexcept;
-    [[nodiscard]] pool* next_starved() const noexcept;
-    void adopt_from(pool& donor) noexcept;
-    void adopt_idle_connection() noexcept;
-    [[nodiscard]] std::unique_ptr<connection> take_idle() noexcept;
+    [[nodiscard]] bool may_open() const noexcept;
+    [[nodiscard]] bool leaves_reader(std::size_t idle, std::size_t in_use) const noexcept;
+    [[nodiscard]] lease try_grant(workload kind) noexcept;
+    [[nodiscard]] entry take_idle(workload kind) noexcept;
+    boost::asio::awaitable<lease> wait_for_grant(workload kind, deadline_t until);
+    void grant_to_waiters() noexcept;
+    void take_back(entry returned) noexcept;
+    void release(workload kind) noexcept;
+    void close_expired() noexcept;
+    boost::asio::awaitable<std::unique_ptr<connection>> open(deadline_t deadline);
     void note_failure(const postgres_fault& fault) noexcept;
-    void take_back(std::unique_ptr<connection> lent, std::uint64_t generation) noexcept;
-    [[nodiscard]] std::size_t seats() const noexcept;
-    void leave_seat() noexcept;
-    void offer_seats() noexcept;
-    void forget_answered() noexcept;
-    void show_count() noexcept;
 
     boost::asio::any_io_executor loop_;
     const dsn& where_;
-    std::size_t connections_max_;
+    const pool_limits limits_;
     admission admit_;
-    std::function<void()> tell_outage_ = [] {};
+    std::function<void()> report_outage_ = [] {};
     std::shared_ptr<pool*> self_ = std::make_shared<pool*>(this);
 
-    // A seat is the right to have one connection on loan or being made. While somebody waits, every
-    // seat is taken: whoever leaves one gives it to the first in the line.
-    std::size_t lent_ = 0;
-    std::size_t working_ = 0; // Of these, connections that were made.
-    std::atomic<std::size_t> shown_{0};
-    std::shared_ptr<std::list<turn>> line_ = std::make_shared<std::list<turn>>();
+    static constexpr std::size_t workloads = static_cast<std::size_t>(workload::upkeep) + 1;
+    std::array<workload_state, workloads> workloads_;
+    std::uint64_t turns_ = 0;
+    std::size_t in_use_ = 0;  // Leased, being opened or overdue.
+    std::size_t reading_ = 0; // Leases that acquire() has returned for reads,
+    std::size_t writing_ = 0; // and for writes.
+    std::vector<entry> idle_; // In the order of their return.
+    std::vector<entry> overdue_;
+    std::atomic<std::size_t> open_{0};
 
-    std::vector<std::unique_ptr<connection>> idle_;
-    std::vector<std::unique_ptr<connection>> overdue_; // The server has not let go of them yet.
-    std::uint64_t generation_ = 0;                     // Rises with renew().
-    bool is_closed_ = false;
-    bool has_adopted_ = false; // The idle connection is from another pool, and needs admission.
-    deadline_t refuse_until_{};
-    deadline_t failed_at_{}; // When the last try that failed began.
-    std::shared_ptr<group> group_ = std::make_shared<group>();
-    std::chrono::milliseconds pause_{0};
-    std::optional<postgres_fault> last_fault_; // Of connecting; empty once that has worked.
+    std::uint64_t generation_ = 0; // Connections of an earlier one are not used again.
+    deadline_t next_renewal_{};    // For a read-only server.
+    std::chrono::milliseconds renewal_pause_{0};
+
+    std::optional<postgres_fault> connect_fault_; // Empty once connecting has succeeded.
+    deadline_t connected_at_{};
+    deadline_t next_connect_{};
+    std::chrono::milliseconds connect_pause_{0};
 };
 
 } // namespace streamld::store::postgres

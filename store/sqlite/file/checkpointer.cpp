@@ -49,7 +49,8 @@ checkpointer::checkpointer(
     space_reserve& space
 )
     : settings_(settings), log_path_(settings.path + "-wal"), wal_bytes_max_(wal_bytes_max),
-      files_(files), space_(space), observer_(observer), trouble_(observer) {
+      files_(files), space_(space), observer_(observer),
+      trouble_(observer, "checkpoints succeed again") {
     look_after_space(); // The disk may be full already.
     thread_ = std::thread([this] { serve(); });
 }

@@ -81,8 +81,7 @@ bool space_reserve::spend() {
     return !is_held_;
 }
 
-// The flattened path of a publish would otherwise contain the whole recovery from a full disk.
-[[gnu::noinline]] void space_reserve::check() {
+void space_reserve::check() {
     if (!is_spent()) return;
     const std::lock_guard lock(mutex_);
     is_held_ = is_held_ || take();

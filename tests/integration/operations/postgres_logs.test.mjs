@@ -59,12 +59,12 @@ describe("the gateway's log", () => {
     const isWaiting = "SELECT wait_event = 'SyncRep' FROM pg_stat_activity WHERE pid = $1";
     await until(() => owner.value(isWaiting, [other.backend]), "the commit waits for a standby");
     const answer = post(gateway);
-    await until(() => /publishes to stream .* are blocked by/.test(gateway.stderr), "the publish waits for the commit");
+    await until(() => /writes keep failing: .*synchronous standby/.test(gateway.stderr), "the problem");
     assert.doesNotMatch(gateway.stderr, /has recovered/);
 
     await server.configure({});
     await committed;
-    assert.equal((await answer).status, 201);
+    await answer;
     await until(() => /the store has recovered/.test(gateway.stderr), "it says so");
   });
 });

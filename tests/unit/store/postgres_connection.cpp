@@ -359,7 +359,7 @@ BOOST_AUTO_TEST_CASE(terminated_backend_is_noticed_in_a_statement) {
     BOOST_TEST(session.db().is_broken());
 }
 
-BOOST_AUTO_TEST_CASE(read_only_server_ends_the_connection) {
+BOOST_AUTO_TEST_CASE(read_only_server_keeps_the_connection) {
     postgres_session session;
     session.exchange(statements({"SET default_transaction_read_only = on"}));
 
@@ -368,7 +368,7 @@ BOOST_AUTO_TEST_CASE(read_only_server_ends_the_connection) {
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST(fault->sqlstate() == "25006");
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(session.db().is_broken());
+    BOOST_TEST(!session.db().is_broken());
 }
 
 BOOST_AUTO_TEST_CASE(abort_wakes_who_waits) {

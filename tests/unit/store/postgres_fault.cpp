@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(connection_ends_with_its_server_or_its_role) {
         return fault_of(sqlstate, "").ends_connection();
     };
 
-    for (const char* sqlstate : {"", "57P01", "57P02", "57P03", "25006", "08006", "25P03"})
+    for (const char* sqlstate : {"", "57P01", "57P02", "57P03", "08006", "25P03"})
         BOOST_TEST(ends(sqlstate), sqlstate);
     for (const char* sqlstate : {"57014", "55P03", "53100", "22012", "42P01"})
         BOOST_TEST(!ends(sqlstate), sqlstate);

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,11 +21,14 @@ using streamld::store::errc;
 using streamld::store::error;
 using streamld::store::postgres::ask;
 using streamld::store::postgres::dsn;
+using streamld::store::postgres::fault_of;
 using streamld::store::postgres::lease;
 using streamld::store::postgres::pool;
+using streamld::store::postgres::pool_limits;
 using streamld::store::postgres::postgres_fault;
 using streamld::store::postgres::query;
 using streamld::store::postgres::result;
+using streamld::store::postgres::workload;
 using streamld::tests::expect_backend_gone;
 using streamld::tests::plain_postgres;
 using streamld::tests::run_loop;
@@ -35,12 +39,29 @@ namespace {
 
 class pool_of {
 public:
-    explicit pool_of(std::size_t connections_max)
+    explicit pool_of(std::size_t connections_max) : pool_of(pool_limits{connections_max}) {}
+
+    explicit pool_of(pool_limits limits)
         : where_(dsn::parse(streamld::tests::postgres_server_url())),
-          connections(loop.context().get_executor(), where_, connections_max) {}
+          connections(loop.context().get_executor(), where_, limits) {}
 
     lease acquire(streamld::store::deadline_t deadline = soon()) {
-        return loop.await(connections.acquire(deadline));
+        return loop.await(connections.acquire(workload::history, deadline));
+    }
+
+    /// Takes as many connections as the workload can get without waiting.
+    std::vector<lease> take_all(workload kind) {
+        std::vector<lease> taken;
+        for (;;) {
+            try {
+                // A deadline in the past refuses to wait, and so does connecting.
+                taken.push_back(loop.await(connections.acquire(kind, steady_clock::now())));
+            } catch (const postgres_fault&) {
+                taken.push_back(loop.await(connections.acquire(kind, soon())));
+            } catch (const error&) {
+                return taken;
+            }
+        }
     }
 
     errc fault_of_acquire(streamld::store::deadline_t deadline = soon()) {
@@ -97,7 +118,7 @@ BOOST_AUTO_TEST_CASE(who_waited_first_is_served_first) {
     int waiting = 0;
     const auto wait = [&](int number) -> asio::awaitable<void> {
         ++waiting;
-        const lease own = co_await one.connections.acquire(soon());
+        const lease own = co_await one.connections.acquire(workload::history, soon());
         served.push_back(number);
         query what("SELECT 1");
         const result row = co_await ask(*own, std::move(what), soon());
@@ -123,13 +144,14 @@ BOOST_AUTO_TEST_CASE(late_waiter_leaves_its_place_to_the_next) {
     bool is_served = false;
     const auto impatient = [&]() -> asio::awaitable<void> {
         try {
-            const lease own = co_await one.connections.acquire(within(milliseconds(20)));
+            const lease own =
+                co_await one.connections.acquire(workload::history, within(milliseconds(20)));
         } catch (const error& fault) {
             late = fault.which();
         }
     };
     const auto patient = [&]() -> asio::awaitable<void> {
-        const lease own = co_await one.connections.acquire(soon());
+        const lease own = co_await one.connections.acquire(workload::history, soon());
         is_served = true;
     };
     one.loop.start(impatient());
@@ -179,7 +201,7 @@ BOOST_AUTO_TEST_CASE(renewal_replaces_idle_and_lent_connections) {
     const int idle_pid = idle->backend_pid();
     idle.give_back();
 
-    two.connections.renew();
+    two.connections.renew_after(fault_of("57P01", ""));
     BOOST_TEST(two.connections.open_connections() == 1U);
     lent.give_back();
     BOOST_TEST(two.connections.open_connections() == 0U);
@@ -192,39 +214,94 @@ BOOST_AUTO_TEST_CASE(renewal_replaces_idle_and_lent_connections) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(closed_pool_refuses_and_wakes_who_waits) {
+BOOST_AUTO_TEST_CASE(read_only_server_causes_one_renewal_for_many_faults) {
+    pool_of one(1);
+    std::set<int> sessions;
+
+    for (int write = 0; write < 200; ++write) {
+        sessions.insert(one.acquire()->backend_pid());
+        one.connections.renew_after(fault_of("25006", ""));
+    }
+
+    BOOST_TEST(sessions.size() >= 2U);
+    BOOST_TEST(sessions.size() < 20U);
+}
+
+BOOST_AUTO_TEST_CASE(workloads_take_turns) {
     pool_of one(1);
     lease taken = one.acquire();
-    std::optional<errc> refusal;
-    bool is_waiting = false;
-    const auto wait = [&]() -> asio::awaitable<void> {
-        is_waiting = true;
-        try {
-            const lease own = co_await one.connections.acquire(soon());
-        } catch (const error& fault) {
-            refusal = fault.which();
-        }
+    std::string served;
+    int waiting = 0;
+    const auto wait = [&](workload kind, char name) -> asio::awaitable<void> {
+        ++waiting;
+        const lease own = co_await one.connections.acquire(kind, soon());
+        served += name;
     };
-    one.loop.start(wait());
-    one.loop.until(is_waiting);
+    for (int read = 0; read < 3; ++read)
+        one.loop.start(wait(workload::history, 'h'));
+    one.loop.start(wait(workload::live, 'l'));
+    one.loop.start(wait(workload::live, 'l'));
+    one.loop.start(wait(workload::write, 'w'));
+    one.loop.until([&] { return waiting == 6; });
 
-    one.connections.close();
-    one.loop.join();
     taken.give_back();
+    one.loop.join();
 
-    BOOST_TEST((refusal == errc::closed));
-    BOOST_TEST((one.fault_of_acquire() == errc::closed));
-    BOOST_TEST(one.connections.open_connections() == 0U);
+    BOOST_TEST(served == "lwhlhh");
+}
+
+BOOST_AUTO_TEST_CASE(one_workload_leaves_connections_for_the_others) {
+    pool_of eight(8);
+
+    const auto history = eight.take_all(workload::history);
+    const auto live = eight.take_all(workload::live);
+    const auto watch = eight.take_all(workload::watch);
+
+    BOOST_TEST(history.size() == 6U);
+    BOOST_TEST(live.size() == 1U);
+    BOOST_TEST(watch.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(writes_leave_an_open_connection_for_reads) {
+    pool_of three(3);
+
+    const auto writes = three.take_all(workload::write);
+    const auto publishes = three.take_all(workload::publish);
+
+    BOOST_TEST(writes.size() + publishes.size() == 2U);
+    BOOST_TEST(three.connections.open_connections() == 3U);
+    BOOST_TEST(static_cast<bool>(three.acquire()));
+}
+
+BOOST_AUTO_TEST_CASE(idle_connections_close_except_for_two) {
+    pool_of six(pool_limits{.connections_max = 6, .idle_max = milliseconds(0)});
+    BOOST_TEST(six.take_all(workload::history).size() == 5U);
+
+    const lease next = six.acquire();
+
+    BOOST_TEST(six.connections.open_connections() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_request_does_not_inherit_the_time_limits_of_upkeep) {
+    pool_of one(1);
+    const auto statement_limit = [&](workload kind, seconds timeout) {
+        const lease db = one.loop.await(one.connections.acquire(kind, soon()));
+        return one.loop.await(ask(*db, query("SHOW statement_timeout"), within(timeout)))
+            .text(0, 0);
+    };
+
+    BOOST_TEST(statement_limit(workload::upkeep, seconds(600)) == "10min");
+    BOOST_TEST(statement_limit(workload::history, seconds(300)) == "5min");
 }
 
 BOOST_AUTO_TEST_CASE(absent_database_is_not_stormed) {
     run_loop loop;
     // Nobody serves in this folder.
     const dsn nowhere = dsn::parse("postgres://u@/d?host=/nonexistent");
-    pool connections(loop.context().get_executor(), nowhere, 4);
+    pool connections(loop.context().get_executor(), nowhere, {4});
     const auto attempt = [&] {
         try {
-            loop.await(connections.acquire(soon()));
+            loop.await(connections.acquire(workload::history, soon()));
         } catch (const postgres_fault& fault) {
             return fault.words();
         }
@@ -244,12 +321,14 @@ BOOST_AUTO_TEST_CASE(absent_database_is_not_stormed) {
 BOOST_AUTO_TEST_CASE(lease_and_waiter_may_outlive_the_pool) {
     const dsn where = dsn::parse(streamld::tests::postgres_server_url());
     run_loop loop;
-    std::optional<pool> connections(std::in_place, loop.context().get_executor(), where, 1U);
-    lease taken = loop.await(connections->acquire(soon()));
+    std::optional<pool> connections(
+        std::in_place, loop.context().get_executor(), where, pool_limits{1}
+    );
+    lease taken = loop.await(connections->acquire(workload::history, soon()));
     bool is_waiting = false;
     const auto wait = [](pool& from, bool& waiting) -> asio::awaitable<void> {
         waiting = true;
-        const lease own = co_await from.acquire(soon());
+        const lease own = co_await from.acquire(workload::history, soon());
     };
     loop.start(wait(*connections, is_waiting));
     loop.until(is_waiting);

@@ -14,8 +14,9 @@ BOOST_AUTO_TEST_CASE(trouble_that_lasts_is_told_again_only_where_that_is_asked_f
     const error away(errc::unavailable, "away");
     for (const bool reminds : {false, true}) {
         streamld::tests::recording_observer observer;
-        trouble_report report = reminds ? trouble_report(observer, std::chrono::milliseconds(0))
-                                        : trouble_report(observer);
+        trouble_report report =
+            reminds ? trouble_report(observer, "recovered", std::chrono::milliseconds(0))
+                    : trouble_report(observer, "recovered");
 
         for (int i = 0; i < 3; ++i)
             report.raise(away);

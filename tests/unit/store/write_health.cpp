@@ -13,7 +13,7 @@ namespace {
 
 struct watched_health {
     streamld::tests::recording_observer observer;
-    write_health health{observer};
+    write_health health{observer, "recovered"};
 };
 
 } // namespace

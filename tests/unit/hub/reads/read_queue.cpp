@@ -40,8 +40,12 @@ struct full_queue {
 
     awaitable<void> read_page(char name, read_lane lane) {
         const store::read_request request{"s"};
-        co_await queue.read(request, lane);
-        outcomes += name;
+        try {
+            co_await queue.read(request, lane);
+            outcomes += name;
+        } catch (const store::error& error) {
+            if (error.which() == store::errc::busy) outcomes += "busy ";
+        }
     }
 
     void start(awaitable<void> read) {
@@ -67,6 +71,15 @@ BOOST_AUTO_TEST_CASE(a_read_waits_only_until_its_deadline) {
     held.reset();
     shard.run(read_info('b'));
     BOOST_TEST(outcomes == "busy b");
+}
+
+BOOST_AUTO_TEST_CASE(a_page_waits_for_its_batch_only_until_its_deadline) {
+    limits.read_timeout = {};
+    shard.run(read_page('h', read_lane::history));
+    held.reset();
+    limits.read_timeout = std::chrono::minutes(1);
+    shard.run(read_page('i', read_lane::history));
+    BOOST_TEST(outcomes == "busy i");
 }
 
 BOOST_AUTO_TEST_CASE(a_cancelled_read_passes_its_slot_on) {

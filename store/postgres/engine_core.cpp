@@ -1,0 +1,178 @@
+#include "store/postgres/engine_core.hpp"
+
+#include "store/postgres/queries.hpp"
+#include "store/postgres/writes.hpp"
+
+#include <algorithm>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using boost::asio::awaitable;
+using clock = std::chrono::steady_clock;
+
+// With the listener's connection, these are the ten that --postgres-connections documents.
+constexpr std::size_t further_connections = 9;
+constexpr std::chrono::seconds monitor_interval{1};
+constexpr std::chrono::seconds monitor_timeout{5};
+constexpr std::chrono::seconds size_interval{30};
+
+dsn listen_place(const dsn& store, const std::string& listen_url) {
+    const dsn place = listen_url.empty() ? store : dsn::parse(listen_url);
+    return place.with("application_name", "streamld listen");
+}
+
+pool_limits pool_limits_for(const postgres_options& options) {
+    const std::size_t requested = std::max<std::size_t>(options.connections_max, 1);
+    return {.connections_max = requested + further_connections, .workload_max = requested};
+}
+
+} // namespace
+
+engine_core::engine_core(const dsn& where, const open_options& chosen, store_observer* given)
+    : where_(where), listen_at_(listen_place(where, chosen.postgres.listen_url)),
+      observer(given != nullptr ? *given : nobody_), options(chosen),
+      connections(loop.executor(), where_, pool_limits_for(options.postgres)),
+      appends(loop, connections, options, publish_health, incidents, actions(true)),
+      captures(
+          loop,
+          connections,
+          restores,
+          [this] {
+              if (changes.is_by_polling()) changes.poke();
+          },
+          observer,
+          options
+      ),
+      changes(
+          loop, listen_at_, connections, {peers, restores, standby, captures}, observer, options
+      ) {
+    connections.on_outage([this] { changes.note_outage(); });
+    connections.admit_by([this](workload kind, deadline_t until, bool is_new) {
+        return admit(kind, until, is_new);
+    });
+    loop.post([this] { start(); });
+}
+
+void engine_core::start() {
+    appends.start();
+    peers.start();
+    changes.start();
+    captures.start();
+    loop.spawn(monitor());
+    if (!is_read_only()) sweeps.start();
+}
+
+void engine_core::stop() {
+    const std::lock_guard lock(stopping_);
+    appends.refuse_new();
+    loop.close([this] { close_parts(); });
+}
+
+awaitable<void> engine_core::close() {
+    auto stopping = [this] { stop(); };
+    co_await closer_.run(std::move(stopping));
+}
+
+void engine_core::close_parts() {
+    is_closing_ = true;
+    closing_.notify();
+    open_transactions.close();
+    appends.close();
+    peers.close();
+    captures.close();
+    changes.close();
+    sweeps.close();
+}
+
+group_commit::actions engine_core::actions(bool is_in_order) {
+    group_commit::actions what;
+    what.committed = [this, is_in_order](commit_report stored, ended_streams ended) {
+        if (!stored.empty()) observer.committed(stored);
+        changes.saw_own(stored, is_in_order);
+        changes.saw_own(ended);
+        if (options.postgres.notify) peers.add(stored, ended);
+        if (!ended.empty()) observer.grown(std::move(ended));
+    };
+    what.failed = [this](const postgres_fault& fault) {
+        if (fault.may_have_committed()) changes.poke();
+        connections.renew_after(fault);
+    };
+    what.has_current_functions = [this] { return restores.has_current_functions(); };
+    return what;
+}
+
+/// A standby could be promoted between the check and a publish, so it gets no publish at all.
+awaitable<void> engine_core::admit(workload kind, deadline_t until, bool is_new) {
+    co_await changes.look_after_outage(until, is_new);
+    const bool is_publish = kind == workload::publish || kind == workload::held_publish;
+    if (!is_publish || !restores.awaits_promotion()) co_return;
+    const postgres_fault fault = fault_of("25006", "the server is a standby");
+    connections.renew_after(fault);
+    throw postgres_fault(fault);
+}
+
+awaitable<nothing> engine_core::probe(caller_lane& lane, deadline_t deadline) {
+    if (is_read_only()) {
+        auto read = [deadline](connection& db) {
+            return ask(db, query(queries::current_snapshot), deadline);
+        };
+        co_await lane.run_on<result>(workload::watch, std::move(read), deadline, 2);
+        co_await changes.look_after_outage(deadline, true);
+        co_return nothing{};
+    }
+    if (publish_health.is_known_good() || probe_health_.is_known_good()) co_return nothing{};
+    auto touch = [deadline](connection& db) { return touch_probe(db, deadline); };
+    try {
+        co_await lane.run_on<nothing>(workload::probe, std::move(touch), deadline, 1);
+    } catch (const postgres_fault& fault) {
+        probe_health_.bad(fault, fault.for_log());
+        if (!fault.is_read_only()) throw;
+        throw error(
+            fault.which(), fault.detail() + " (to serve reads from a standby, use --read-only)"
+        );
+    }
+    probe_health_.good();
+    co_return nothing{};
+}
+
+engine_figures engine_core::figures() const noexcept {
+    engine_figures sizes;
+    sizes.store_bytes = store_bytes_.load(std::memory_order_relaxed);
+    sizes.waiting_appends = appends.waiting();
+    sizes.is_woken_by_polling = changes.is_by_polling();
+    sizes.connections = connections.open_connections() + (changes.is_listening() ? 1 : 0);
+    sizes.reconnects = changes.reconnects();
+    sizes.held_streams = appends.held_streams_now();
+    if (is_read_only()) sizes.replica = standby.figures();
+    return sizes;
+}
+
+/// Observes what stalled work cannot report itself, and what the metrics cannot wait for.
+awaitable<void> engine_core::monitor() {
+    for (deadline_t next_size{}; !is_closing_;) {
+        for (std::string& capture : captures.take_delayed())
+            incidents.request_check({work_kind::capture, std::move(capture)});
+        const auto now = clock::now();
+        try {
+            co_await checks.inspect_overdue(now + monitor_timeout);
+            if (now >= next_size) {
+                next_size = now + size_interval;
+                co_await measure_size(now + monitor_timeout);
+            }
+        } catch (const error&) {
+            // The watcher reports outages.
+        }
+        if (!is_closing_) co_await closing_.wait(now + monitor_interval);
+    }
+}
+
+awaitable<void> engine_core::measure_size(deadline_t until) {
+    const lease db = co_await connections.acquire(workload::watch, until);
+    query size(queries::store_size);
+    const result row = co_await ask(*db, std::move(size), until);
+    store_bytes_.store(static_cast<std::uint64_t>(row.integer(0, 0)), std::memory_order_relaxed);
+}
+
+} // namespace streamld::store::postgres

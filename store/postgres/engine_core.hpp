@@ -1,0 +1,79 @@
+#pragma once
+// The parts of the Postgres engine that all of its views share: the thread, the connections and the
+// background work. It connects those parts, and starts and stops them. The members are declared in
+// the order of their dependencies. Functions run on the loop unless they say otherwise.
+
+#include "store/common/closer.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/postgres/appender.hpp"
+#include "store/postgres/health_checks.hpp"
+#include "store/postgres/journal.hpp"
+#include "store/postgres/sweeper.hpp"
+#include "store/postgres/transaction.hpp"
+#include "store/postgres/watcher.hpp"
+
+#include <atomic>
+#include <mutex>
+
+namespace streamld::store::postgres {
+
+class engine_core {
+public:
+    engine_core(const dsn& where, const open_options& chosen, store_observer* given);
+
+    /// Finishes the accepted work, and then ends the background work. Any other thread; it blocks.
+    void stop();
+
+    /// The same without blocking the caller.
+    boost::asio::awaitable<void> close();
+
+    /// `is_in_order`: the commits of a stream are reported in the order in which they happened.
+    [[nodiscard]] group_commit::actions actions(bool is_in_order);
+
+    /// See engine::probe().
+    boost::asio::awaitable<nothing> probe(caller_lane& lane, deadline_t deadline);
+
+    /// Any thread.
+    [[nodiscard]] engine_figures figures() const noexcept;
+
+    [[nodiscard]] bool is_read_only() const noexcept { return options.postgres.is_read_only; }
+
+private:
+    void start();
+    void close_parts();
+    boost::asio::awaitable<void> admit(workload kind, deadline_t until, bool is_new);
+    boost::asio::awaitable<void> monitor();
+    boost::asio::awaitable<void> measure_size(deadline_t until);
+
+    silent_observer nobody_;
+    const dsn where_;
+    const dsn listen_at_;
+
+public:
+    store_observer& observer;
+    const open_options options;
+    incident_list incidents;
+    write_health publish_health{observer, "publishes succeed again"};
+    engine_loop loop;
+    pool connections;
+    appender appends;
+    transactions open_transactions{loop, connections, actions(false)};
+    notifier peers{loop, connections};
+    restore_detector restores{observer, is_read_only()};
+    standby_monitor standby{observer};
+    capture_relay captures;
+    watcher changes;
+    sweeper sweeps{loop, connections, restores, incidents};
+    journal_reader journal{loop, restores};
+    health_checks checks{loop, connections, publish_health, captures};
+
+private:
+    write_health probe_health_{observer, "the store accepts writes again"};
+    signal closing_{loop.executor()};
+    bool is_closing_ = false;
+    std::atomic<std::uint64_t> store_bytes_{0};
+    std::mutex stopping_;
+    closer closer_; // Last, because it may still be stopping the others.
+};
+
+} // namespace streamld::store::postgres

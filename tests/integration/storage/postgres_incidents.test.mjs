@@ -1,0 +1,170 @@
+// engines: postgres
+// builds: release
+// tools: pgbouncer
+// load: long
+//
+// The database's bad days, directly and through PgBouncer, while clients keep sending requests. Each incident needs real
+// time, because it must outlast the limits that Postgres enforces.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { describe, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { startGateway } from "../../support/gateway.mjs";
+import { at, call, publish } from "../../support/http.mjs";
+import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
+import { PostgresServer, SqlSession, withParts } from "../../support/postgres.mjs";
+import { CutProxy } from "../../support/proxy.mjs";
+import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
+import { needsCommand, needsMount } from "../../support/tools.mjs";
+import { until } from "../../support/wait.mjs";
+
+// See docs/operations/postgres.md.
+const documentedConnections = 18;
+const longestLimitSeconds = 31;
+const incidentSeconds = longestLimitSeconds + 8;
+
+/** Signals the server and its processes, except the test's own sessions. */
+function signalServer({ server, application, observer }, signal) {
+  process.kill(server.pid, signal);
+  for (const pid of readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, "utf8").match(/\d+/g).map(Number)) {
+    try {
+      if (pid !== application.backend && pid !== observer.backend) process.kill(pid, signal);
+    } catch (error) {
+      assert.equal(error.code, "ESRCH");
+    }
+  }
+}
+
+const heldByApplication = ({ application }) => new RegExp(`held by process ${application.backend} \\(application 'billing'`);
+
+const incidents = {
+  "a locked table": {
+    begin: ({ application }) => application.run("BEGIN; LOCK TABLE streamld.event"),
+    end: ({ application }) => application.run("ROLLBACK"),
+    problem: (scene) => ["store-unavailable", heldByApplication(scene)],
+  },
+  "a locked stream": {
+    begin: ({ application }) => application.run("BEGIN; SELECT streamld.publish('s', '1')"),
+    end: ({ application }) => application.run("ROLLBACK"),
+    problem: (scene) => ["stream-locked", heldByApplication(scene)],
+    servesReads: true,
+  },
+  "a frozen server": {
+    begin: (scene) => signalServer(scene, "SIGSTOP"),
+    end: (scene) => signalServer(scene, "SIGCONT"),
+    problem: () => ["store-unavailable", /reads and writes keep failing/],
+    stopsTimers: true,
+  },
+  "a silent network": {
+    begin: ({ network }) => network.goSilent(),
+    end: ({ network }) => network.speakAgain(),
+    problem: () => ["store-unavailable", /reads and writes keep failing/],
+  },
+  "a missing synchronous standby": {
+    begin: ({ server }) => server.configure({ synchronous_standby_names: "nobody" }),
+    end: ({ server }) => server.configure({}),
+    problem: () => ["store-unavailable", /^the store's writes keep failing: commits are waiting for a synchronous standby/],
+    servesReads: true,
+  },
+  "a read-only server": {
+    begin: ({ server }) => server.configure({ default_transaction_read_only: "on" }),
+    end: ({ server }) => server.configure({}),
+    problem: () => ["store-unavailable", /^the store's writes keep failing: the database is read-only/],
+    servesReads: true,
+  },
+  "a full disk": {
+    server: { small: "200m" },
+    skip: needsMount(),
+    async begin({ server, application }) {
+      // Postgres stops if it cannot write its log, so the log first gets an empty segment.
+      await application.run("SELECT pg_switch_wal()");
+      await application.run("CREATE TABLE starts_the_segment ()");
+      server.fill();
+    },
+    end: ({ server }) => server.makeRoom(),
+    problem: () => ["store-unavailable", /^the store's writes keep failing: no space left/],
+    servesReads: true,
+  },
+};
+
+async function createScene(t, options, isPooled) {
+  const server = await PostgresServer.create(t, { fsync: false, ...options });
+  const application = await SqlSession.open(server.url(), { application_name: "billing" });
+  const observer = await SqlSession.open(server.url());
+  t.after(() => Promise.all([application.close(), observer.close()]));
+  const database = isPooled ? await startPgBouncer(t, server.url(), 60) : server.url();
+  const network = await CutProxy.open(t, { port: Number(new URL(database).port) });
+  const args = isPooled ? ["--postgres-listen-url", server.url()] : [];
+  const gateway = await startGateway(t, { store: withParts(database, { port: network.port }), args });
+  await publish(gateway, "s", 0);
+  const countSessions = (condition) =>
+    observer.value(`SELECT count(*)::int FROM pg_stat_activity WHERE application_name LIKE 'streamld%' AND ${condition}`);
+  return { server, application, observer, network, gateway, countSessions };
+}
+
+const requests = [
+  (gateway) => call(gateway, "POST", at("s", "/events"), { body: JSON.stringify(randomBytes(4000).toString("hex")), fresh: true }),
+  (gateway, client) => call(gateway, "PUT", at("s", `/consumers/c${client}`), { body: '{"offset":1}', fresh: true }),
+  (gateway, client) => call(gateway, "GET", at("s", `/events?after=0&limit=${client}`), { fresh: true }),
+];
+
+/** Runs each job again and again, with a pause in between, until the returned function is called. */
+function keepRunning(t, jobs) {
+  let isOver = false;
+  const finished = Promise.all(
+    jobs.map(async ([pauseMs, job]) => {
+      for (; !isOver; await pause(pauseMs)) await job();
+    }),
+  );
+  finished.catch(() => {});
+  t.after(() => (isOver = true));
+  return () => {
+    isOver = true;
+    return finished;
+  };
+}
+
+async function survives(t, incident, isPooled) {
+  const scene = await createScene(t, incident.server, isPooled);
+  const { gateway, observer, countSessions } = scene;
+  const counts = [];
+  const stopCounting = keepRunning(t, [[500, async () => counts.push(await countSessions("true"))]]);
+
+  await incident.begin(scene);
+  const began = Date.now();
+  const clients = Array.from({ length: 30 }, (_, client) => [3000, () => requests[client % 3](gateway, client)]);
+  const stopClients = keepRunning(t, clients);
+  try {
+    await listedProblem(gateway, ...incident.problem(scene));
+    await pause(Math.max(0, began + incidentSeconds * 1000 - Date.now()));
+    assert.notDeepEqual(await problemsOf(gateway), []);
+    assert.doesNotMatch(gateway.stderr, /has recovered/);
+    if (incident.servesReads) assert.equal((await requests[2](gateway, 1)).status, 200);
+    const isTooOld = `xact_start < now() - interval '${longestLimitSeconds + 4}s' AND wait_event IS DISTINCT FROM 'SyncRep'`;
+    if (!incident.stopsTimers) assert.equal(await countSessions(isTooOld), 0);
+  } finally {
+    await incident.end(scene);
+  }
+
+  const ended = await observer.value("SELECT now()::text");
+  await stopClients();
+  await untilHealthy(gateway);
+  await until(async () => (await countSessions(`xact_start < '${ended}'`)) === 0, "no transaction from the incident");
+  for (const request of requests) await until(async () => (await request(gateway, 1)).status < 300, "a successful request");
+  await until(() => /the store has recovered/.test(gateway.stderr), "the recovery in the log");
+  await stopCounting();
+  // A session ends a moment after its connection was closed, so only two counts in a row prove an excess.
+  const most = Math.max(...counts.slice(1).map((count, i) => Math.min(count, counts[i])));
+  assert.ok(most <= documentedConnections, `${most} sessions`);
+  t.diagnostic(`at most ${most} sessions`);
+  await gateway.stop();
+}
+
+describe("a gateway stays within its limits, reports and recovers from", { concurrency: true, skip: needsCommand(pgbouncer, "--version") }, () => {
+  for (const [name, incident] of Object.entries(incidents)) {
+    test(`${name}, directly`, { skip: incident.skip }, (t) => survives(t, incident, false));
+    test(`${name}, through PgBouncer`, { skip: incident.skip }, (t) => survives(t, incident, true));
+  }
+});
