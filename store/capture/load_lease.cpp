@@ -1,7 +1,5 @@
 #include "store/capture/load_lease.hpp"
 
-#include <condition_variable>
-#include <mutex>
 #include <random>
 
 namespace streamld::store {
@@ -20,11 +18,11 @@ load_lease::load_lease(
       lease_{stream, std::to_string(std::random_device{}()), load_lease_duration, takes_over} {
     if (!db_.set_lease(lease_)) throw error(errc::busy, "another process is loading the rows");
     lease_.takes_over = false;
-    renewer_ = std::jthread([this](const std::stop_token& stop) { renew_until(stop); });
+    renewer_.start(load_lease_renewal, [this](const std::stop_token& stop) { renew(stop); });
 }
 
 load_lease::~load_lease() {
-    renewer_ = {};
+    renewer_.stop();
     lease_.duration = {};
     try {
         db_.set_lease(lease_);
@@ -33,20 +31,12 @@ load_lease::~load_lease() {
     }
 }
 
-void load_lease::renew_until(const std::stop_token& stop) const {
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any timer;
-    std::unique_ptr<capture_database> db;
-    while (!timer.wait_for(lock, stop, load_lease_renewal, [&stop] {
-        return stop.stop_requested();
-    })) {
-        try {
-            if (!db) db = connect_({.is_gateway = true, .stop = stop});
-            db->set_lease(lease_);
-        } catch (const std::exception&) {
-            db.reset();
-        }
+void load_lease::renew(const std::stop_token& stop) {
+    try {
+        if (!renewing_db_) renewing_db_ = connect_({.is_gateway = true, .stop = stop});
+        renewing_db_->set_lease(lease_);
+    } catch (const std::exception&) {
+        renewing_db_.reset();
     }
 }
 

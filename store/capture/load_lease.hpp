@@ -4,10 +4,10 @@
 // without it, so a failure to renew or release the lease is ignored.
 
 #include "store/capture/database.hpp"
+#include "store/common/heartbeat.hpp"
 
 #include <functional>
 #include <memory>
-#include <thread>
 
 namespace streamld::store {
 
@@ -23,12 +23,13 @@ public:
     ~load_lease();
 
 private:
-    void renew_until(const std::stop_token& stop) const;
+    void renew(const std::stop_token& stop);
 
     capture_database& db_;
     connector connect_;
     load_claim lease_;
-    std::jthread renewer_;
+    std::unique_ptr<capture_database> renewing_db_; // Only for the thread.
+    heartbeat renewer_;
 };
 
 } // namespace streamld::store

@@ -72,7 +72,7 @@ blocking_connection::blocking_connection(const std::string& url, std::chrono::se
         throw translate(fault);
     }
     if (silence_max_ > 0s) return;
-    heartbeat_->start(blocking_idle_max / 6, [&loop = *loop_, &db = *raw_] {
+    heartbeat_->start(blocking_idle_max / 6, [&loop = *loop_, &db = *raw_](const std::stop_token&) {
         keep_transaction_open(loop, db);
     });
 }

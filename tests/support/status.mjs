@@ -8,7 +8,10 @@ export const problemsOf = async (gateway, headers) => (await call(gateway, "GET"
 /** Waits until a problem of this type has a matching description, and returns it. */
 export async function listedProblem(gateway, type, description = /./) {
   let problems = [];
-  const find = async () => (problems = await problemsOf(gateway)).find((each) => each.type === type && description.test(each.description));
+  async function find() {
+    problems = await problemsOf(gateway);
+    return problems.find((each) => each.type === type && description.test(each.description));
+  }
   return until(find, `the problem ${type} ${description}`, 120).catch((error) => {
     throw new Error(`${error.message}; the gateway lists ${JSON.stringify(problems)}`);
   });

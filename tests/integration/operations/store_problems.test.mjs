@@ -47,7 +47,7 @@ async function lockStore(t, gateway) {
 async function failUntilListed(gateway, request, description) {
   let isListed = false;
   const listed = listedProblem(gateway, "store-unavailable", description).finally(() => (isListed = true));
-  await until(async () => isListed || (assert.equal((await request()).status, 503), false), "the problem", 180);
+  while (!isListed) assert.equal((await request()).status, 503);
   return listed;
 }
 

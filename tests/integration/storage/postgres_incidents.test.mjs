@@ -1,15 +1,16 @@
 // engines: postgres
 // builds: release
 // tools: pgbouncer
-// load: long
+// load: alone
 //
 // The database's bad days, directly and through PgBouncer, while clients keep sending requests. Each incident needs real
-// time, because it must outlast the limits that Postgres enforces.
+// time, because it must outlast the limits that Postgres enforces. The test runs alone, because an overloaded machine is an
+// incident too.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { describe, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish } from "../../support/http.mjs";
@@ -58,6 +59,7 @@ const incidents = {
     stopsTimers: true,
   },
   "a silent network": {
+    hasNetwork: true,
     begin: ({ network }) => network.goSilent(),
     end: ({ network }) => network.speakAgain(),
     problem: () => ["store-unavailable", /reads and writes keep failing/],
@@ -89,13 +91,14 @@ const incidents = {
   },
 };
 
-async function createScene(t, options, isPooled) {
-  const server = await PostgresServer.create(t, { fsync: false, ...options });
+async function createScene(t, incident, isPooled) {
+  const server = await PostgresServer.create(t, { fsync: false, ...incident.server });
   const application = await SqlSession.open(server.url(), { application_name: "billing" });
   const observer = await SqlSession.open(server.url());
   t.after(() => Promise.all([application.close(), observer.close()]));
   const database = isPooled ? await startPgBouncer(t, server.url(), 60) : server.url();
-  const network = await CutProxy.open(t, { port: Number(new URL(database).port) });
+  const target = { port: Number(new URL(database).port) };
+  const network = incident.hasNetwork ? await CutProxy.open(t, target) : target;
   const args = isPooled ? ["--postgres-listen-url", server.url()] : [];
   const gateway = await startGateway(t, { store: withParts(database, { port: network.port }), args });
   await publish(gateway, "s", 0);
@@ -126,8 +129,7 @@ function keepRunning(t, jobs) {
   };
 }
 
-async function survives(t, incident, isPooled) {
-  const scene = await createScene(t, incident.server, isPooled);
+async function survives(t, incident, scene) {
   const { gateway, observer, countSessions } = scene;
   const counts = [];
   const stopCounting = keepRunning(t, [[500, async () => counts.push(await countSessions("true"))]]);
@@ -162,9 +164,14 @@ async function survives(t, incident, isPooled) {
   await gateway.stop();
 }
 
-describe("a gateway stays within its limits, reports and recovers from", { concurrency: true, skip: needsCommand(pgbouncer, "--version") }, () => {
-  for (const [name, incident] of Object.entries(incidents)) {
-    test(`${name}, directly`, { skip: incident.skip }, (t) => survives(t, incident, false));
-    test(`${name}, through PgBouncer`, { skip: incident.skip }, (t) => survives(t, incident, true));
-  }
+const options = { concurrency: true, skip: needsCommand(pgbouncer, "--version") };
+
+test("a gateway stays within its limits, reports the problem and recovers", options, async (t) => {
+  // Creating a server blocks this process, so no incident begins before the last one exists.
+  const rows = [];
+  for (const [name, incident] of Object.entries(incidents))
+    for (const [route, isPooled] of Object.entries({ directly: false, "through PgBouncer": true }))
+      rows.push({ title: `${name}, ${route}`, incident, scene: incident.skip ? null : await createScene(t, incident, isPooled) });
+
+  await Promise.all(rows.map(({ title, incident, scene }) => t.test(title, { skip: incident.skip }, (row) => survives(row, incident, scene))));
 });
