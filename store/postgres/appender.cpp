@@ -23,12 +23,13 @@ appender::appender(
     pool& connections,
     const open_options& options,
     write_health& health,
+    store_observer& observer,
     incident_list& incidents,
     group_commit::actions what
 )
     : loop_(loop), options_(options), health_(health), pool_(connections),
       commit_(health, std::move(what)), changed_(loop.executor()), expiring_(loop.executor()),
-      held_(loop, connections, incidents, health, commit_, options_) {}
+      held_(loop, connections, observer, incidents, health, commit_, options_) {}
 
 void appender::start() {
     loop_.spawn(serve_groups());

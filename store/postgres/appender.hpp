@@ -23,6 +23,7 @@ public:
         pool& connections,
         const open_options& options,
         write_health& health,
+        store_observer& observer,
         incident_list& incidents,
         group_commit::actions what
     );

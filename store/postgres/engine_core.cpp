@@ -34,7 +34,7 @@ engine_core::engine_core(const dsn& where, const open_options& chosen, store_obs
     : where_(where), listen_at_(listen_place(where, chosen.postgres.listen_url)),
       observer(given != nullptr ? *given : nobody_), options(chosen),
       connections(loop.executor(), where_, pool_limits_for(options.postgres)),
-      appends(loop, connections, options, publish_health, incidents, actions(true)),
+      appends(loop, connections, options, publish_health, observer, incidents, actions(true)),
       captures(
           loop,
           connections,

@@ -30,13 +30,14 @@ constexpr milliseconds suspicious_hold{500};
 held_streams::held_streams(
     engine_loop& loop,
     pool& connections,
+    store_observer& observer,
     incident_list& incidents,
     write_health& health,
     group_commit& commit,
     const open_options& options
 )
-    : loop_(loop), pool_(connections), incidents_(incidents), health_(health), commit_(commit),
-      options_(options), has_turn_(loop.executor()) {}
+    : loop_(loop), pool_(connections), observer_(observer), incidents_(incidents), health_(health),
+      commit_(commit), options_(options), has_turn_(loop.executor()) {}
 
 void held_streams::start() {
     for (std::size_t lane = 0; lane < lanes; ++lane)
@@ -127,8 +128,7 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
     const milliseconds wait = patience(members);
     append_list left = co_await commit_.run(*db, std::move(members), wait);
     const bool was_released = left.empty() && !db->is_broken() && !db->is_overdue();
-    if (!left.empty() && clock::now() - held.since > suspicious_hold)
-        incidents_.request_check({work_kind::stream_lock, stream});
+    if (!left.empty() && clock::now() - held.since > suspicious_hold) report(stream, held);
     held.queue.push_front(std::move(left));
     if (is_closing_) held.queue.hurry(clock::now() + wait_at_close);
     if (was_released && turns_.size() > 1) co_await attempt_together(*db);
@@ -171,7 +171,19 @@ milliseconds held_streams::patience(const append_list& members) const {
     return std::clamp(left, wait_least, turns_.empty() ? wait_alone : wait_in_turn);
 }
 
+/// A program that uses the library has no health checks, so the observer is told as well.
+void held_streams::report(const std::string& stream, held_stream& held) {
+    incidents_.request_check({work_kind::stream_lock, stream});
+    if (std::exchange(held.is_reported, true)) return;
+    observer_.trouble(
+        make_error_code(errc::busy),
+        "publishes to stream \"" + stream + "\" are blocked by another transaction"
+    );
+}
+
 void held_streams::finish(const std::string& stream) {
+    if (streams_.at(stream).is_reported)
+        observer_.trouble({}, "no more publishes are waiting for stream \"" + stream + '"');
     streams_.erase(stream);
     note_count();
     if (is_closing_ && streams_.empty()) has_turn_.notify();

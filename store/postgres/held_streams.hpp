@@ -22,6 +22,7 @@ public:
     held_streams(
         engine_loop& loop,
         pool& connections,
+        store_observer& observer,
         incident_list& incidents,
         write_health& health,
         group_commit& commit,
@@ -54,17 +55,20 @@ private:
     struct held_stream {
         append_queue queue;
         deadline_t since{};
+        bool is_reported = false;
     };
 
     boost::asio::awaitable<void> serve();
     boost::asio::awaitable<bool> attempt(const std::string& stream, held_stream& held);
     boost::asio::awaitable<void> attempt_together(connection& db);
     [[nodiscard]] std::chrono::milliseconds patience(const append_list& members) const;
+    void report(const std::string& stream, held_stream& held);
     void finish(const std::string& stream);
     void note_count() noexcept;
 
     engine_loop& loop_;
     pool& pool_;
+    store_observer& observer_;
     incident_list& incidents_;
     write_health& health_;
     group_commit& commit_;

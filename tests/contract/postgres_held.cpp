@@ -179,7 +179,7 @@ BOOST_AUTO_TEST_CASE(more_held_streams_than_lanes_do_not_keep_a_free_one_waiting
     BOOST_TEST(given.size() == held_long + 1U);
 }
 
-BOOST_AUTO_TEST_CASE(holder_is_named_to_the_operator_and_its_end_too) {
+BOOST_AUTO_TEST_CASE(observer_hears_of_a_held_stream_and_of_its_release) {
     hold("a");
     start("a", "2", in_time());
     until_held(1);
