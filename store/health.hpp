@@ -17,6 +17,9 @@ inline constexpr const char* missing_standby_detail =
 inline constexpr const char* capture_backlog_detail =
     "they arrive faster than they can be published";
 
+/// The blocker if no session holds the lock.
+inline constexpr const char* prepared_transaction_blocker = "a prepared transaction";
+
 class store_health {
 public:
     virtual ~store_health() = default;

@@ -11,6 +11,20 @@ namespace {
 
 using store::work_kind;
 
+// By the words of a failure's detail, because many causes have the same error code.
+constexpr std::pair<const char*, const char*> specific_remedies[] = {
+    {store::missing_standby_detail,
+     "start the standby, or remove it from `synchronous_standby_names`"},
+    {"lacks a required permission",
+     "grant the gateway's role its privileges again; the gateway's log names the object"},
+    {"connection limit", "close other sessions, or raise the limit of the role or the server"},
+    {"complete new logins",
+     "connect to another database, and cancel any `VACUUM FULL` that waits in `pg_stat_activity`; "
+     "otherwise, check the server's load"},
+    {"holds the write lock",
+     "find the program with `fuser -v FILE`, and make it end its transaction"},
+};
+
 std::string cause_text(const store::diagnosis& cause) {
     const store::error& failure = cause.failure.value();
     const std::string text = failure.detail().empty() ? failure.code().message() : failure.detail();
@@ -19,10 +33,12 @@ std::string cause_text(const store::diagnosis& cause) {
 
 std::string remedy_for(const store::diagnosis& cause) {
     const store::error& failure = cause.failure.value();
-    if (failure.detail() == store::missing_standby_detail)
-        return "start the standby, or remove it from `synchronous_standby_names`";
+    if (cause.blocker == store::prepared_transaction_blocker)
+        return "find it in `pg_prepared_xacts`, and run `COMMIT PREPARED` or `ROLLBACK PREPARED`";
     if (!cause.blocker.empty())
         return "let that transaction finish, or end its session with `pg_terminate_backend`";
+    for (const auto& [words, remedy] : specific_remedies)
+        if (failure.detail().find(words) != std::string::npos) return remedy;
     switch (failure.which()) {
     case store::errc::full:
         return "free disk space, and set retention rules";

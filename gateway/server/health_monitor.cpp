@@ -12,6 +12,7 @@ namespace {
 constexpr periodic_task::options health_rounds{
     "health", "cannot check the store", std::chrono::seconds(1)};
 constexpr std::chrono::seconds health_check_timeout{3};
+constexpr std::chrono::seconds update_interval{30}; // Between log lines for changed problems.
 
 const api::status_problem*
 find_problem(const std::vector<api::status_problem>& list, const api::status_problem& wanted) {
@@ -55,9 +56,16 @@ boost::asio::awaitable<void> health_monitor::check(store::work_item work) {
 
 void health_monitor::log_changes() {
     auto problems = api::incident_problems(health_.incidents().current(), api::access());
-    for (const api::status_problem& problem : problems) {
+    for (api::status_problem& problem : problems) {
         const api::status_problem* const known = find_problem(logged_, problem);
         if (known != nullptr && known->description == problem.description) continue;
+        // One cause can alternate between several symptoms. Naming a session is always news.
+        const bool names_session = problem.description.find(" held by ") != std::string::npos;
+        if (known != nullptr && !names_session && clock::now() < next_update_) {
+            problem = *known;
+            continue;
+        }
+        if (known != nullptr) next_update_ = clock::now() + update_interval;
         const bool is_error = problem.severity == api::status_severity::error;
         log::write(
             is_error ? log::level::error : log::level::warning,

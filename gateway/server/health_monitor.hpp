@@ -23,6 +23,7 @@ private:
     store::store_health& health_;
     std::size_t next_subject_ = 0;
     std::vector<api::status_problem> logged_;
+    clock::time_point next_update_;
 };
 
 } // namespace streamld::app

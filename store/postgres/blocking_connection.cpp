@@ -99,7 +99,8 @@ void blocking_connection::connect_with_retries(deadline_t until, store_observer&
     auto attempt_timeout = 3s; // The first attempt is short, so that a warning appears early.
     for (auto pause = 50ms; !made; pause = std::min(pause * 2, 500ms)) {
         try {
-            auto attempt = connect(loop_->get_executor(), where_, clock::now() + attempt_timeout);
+            auto attempt =
+                connect(loop_->get_executor(), where_, clock::now() + attempt_timeout, nullptr);
             block_on(*loop_, assign_to(made, std::move(attempt)), report_interval, [&] {
                 warn(refusal(errc::unavailable, "no response yet"));
             });

@@ -1,6 +1,5 @@
 #include "store/postgres/group_commit.hpp"
 
-#include "store/common/refusals.hpp"
 #include "store/postgres/queries.hpp"
 
 #include <algorithm>
@@ -16,9 +15,9 @@ using clock = std::chrono::steady_clock;
 constexpr std::chrono::seconds group_least{1};
 constexpr std::chrono::seconds group_most{10};
 
-deadline_t limit_of(const append_list& members) {
+deadline_t limit_of(const append_list& members, std::chrono::milliseconds wait) {
     const auto now = clock::now();
-    deadline_t latest = now + group_least;
+    deadline_t latest = now + wait + group_least;
     for (const auto& member : members)
         latest = std::max(latest, member->deadline);
     return std::min(latest, deadline_t(now + group_most));
@@ -34,13 +33,13 @@ bool may_be_of_one(const postgres_fault& fault) {
 
 } // namespace
 
-void refuse_late(append_list& members, deadline_t now) {
+void refuse_late(append_list& members, deadline_t now, error (*cause)()) {
     append_list late;
     for (auto& member : members)
         if (member->deadline <= now) late.push_back(std::move(member));
     if (late.empty()) return;
     std::erase(members, nullptr);
-    refuse(late, std::make_exception_ptr(too_late()));
+    refuse(late, std::make_exception_ptr(cause()));
 }
 
 // ---------------------------------------------------------------- a group
@@ -65,7 +64,7 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
     std::optional<postgres_fault> fault;
     std::vector<result> results;
     try {
-        results = co_await db.exchange(std::move(pipeline), limit_of(members));
+        results = co_await db.exchange(std::move(pipeline), limit_of(members, wait));
     } catch (const postgres_fault& caught) {
         fault = caught;
     }

@@ -2,6 +2,7 @@
 // Makes one group of publishes durable over a connection: one pipeline, one round trip, one commit.
 // Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
 
+#include "store/common/refusals.hpp"
 #include "store/common/write_health.hpp"
 #include "store/postgres/append_queue.hpp"
 #include "store/postgres/libpq/connection.hpp"
@@ -43,6 +44,6 @@ private:
 };
 
 /// Everybody whose deadline has passed is refused and taken out.
-void refuse_late(append_list& members, deadline_t now);
+void refuse_late(append_list& members, deadline_t now, error (*cause)() = &too_late);
 
 } // namespace streamld::store::postgres

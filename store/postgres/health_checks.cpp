@@ -5,6 +5,7 @@
 #include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sql_files.hpp"
+#include "store/postgres/writes.hpp"
 
 #include <algorithm>
 #include <random>
@@ -121,6 +122,7 @@ awaitable<diagnosis> health_checks::check_writes(deadline_t deadline) {
     statements.push_back(lock_tables_query("ROW EXCLUSIVE", "UPDATE"));
     statements.emplace_back("SAVEPOINT trial");
     statements.push_back(append_query(group, check_lock_wait));
+    statements.push_back(save_offset_query(health_check_stream, "health-check", 0));
     statements.emplace_back("ROLLBACK TO trial");
     statements.emplace_back(queries::touch_probe);
     statements.emplace_back(queries::commit);
@@ -146,20 +148,27 @@ awaitable<diagnosis> health_checks::check_stream_lock(std::string stream, deadli
 }
 
 awaitable<diagnosis> health_checks::check_capture(std::string capture, deadline_t deadline) {
-    diagnosis found;
     lease db = co_await pool_.acquire(workload::service, deadline);
-    const std::string stream = co_await captures_.find_delayed_stream(*db, capture, deadline);
-    const std::string through = co_await find_newest_queued(*db, stream, "NaN", deadline);
-    if (through.empty()) co_return found;
+    std::string stream;
+    std::string through;
+    try {
+        stream = co_await captures_.find_delayed_stream(*db, capture, deadline);
+        through = co_await find_newest_queued(*db, stream, "NaN", deadline);
+    } catch (const postgres_fault& fault) {
+        // If the relay cannot read the queue either, no change can be published.
+        if (fault.ends_connection() || !captures_.failure()) throw;
+        co_return diagnosis{captures_.failure()};
+    }
+    if (through.empty()) co_return diagnosis();
     db.give_back();
+    const auto due_at = clock::now() + capture_delay_max;
+    diagnosis found = co_await check_stream_lock(stream, deadline);
     signal timer(loop_.executor());
-    co_await timer.wait(clock::now() + capture_delay_max);
+    co_await timer.wait(due_at);
+
     db = co_await pool_.acquire(workload::service, deadline);
     const std::string remaining = co_await find_newest_queued(*db, stream, through, deadline);
-    if (remaining.empty()) co_return found;
-    db.give_back();
-
-    found = co_await check_stream_lock(stream, deadline);
+    if (remaining.empty()) co_return diagnosis();
     if (!found.failure) found.failure = captures_.failure();
     if (!found.failure) found.failure.emplace(errc::busy, capture_backlog_detail);
     co_return found;
@@ -214,7 +223,7 @@ awaitable<std::string> health_checks::find_blocker(std::int64_t pid, deadline_t 
         co_return std::string();
     }
     if (row.rows() == 0) co_return std::string();
-    if (row.integer(0, 0) == 0) co_return "a prepared transaction (see pg_prepared_xacts)";
+    if (row.integer(0, 0) == 0) co_return prepared_transaction_blocker;
     const std::string state = row.text(0, 2);
     co_return "process " + std::to_string(row.integer(0, 0)) + " (application '" + row.text(0, 1) +
         (state.empty() ? "')" : "', " + state + ')');

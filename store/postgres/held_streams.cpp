@@ -123,7 +123,7 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
         co_return false;
     }
     append_list members = held.queue.take_group(options_.group_events_max, group_bytes_max);
-    postgres::refuse_late(members, clock::now());
+    postgres::refuse_late(members, clock::now(), &stream_locked);
     if (members.empty()) co_return true;
     const milliseconds wait = patience(members);
     append_list left = co_await commit_.run(*db, std::move(members), wait);
@@ -146,7 +146,7 @@ boost::asio::awaitable<void> held_streams::attempt_together(connection& db) {
             waiting.push(std::move(next));
     append_list members = waiting.take_group(options_.group_events_max, group_bytes_max);
     add(waiting.take_all());
-    postgres::refuse_late(members, clock::now());
+    postgres::refuse_late(members, clock::now(), &stream_locked);
     if (!members.empty()) {
         append_list left = co_await commit_.run(db, std::move(members), milliseconds(0));
         add(std::move(left));

@@ -23,6 +23,7 @@ constexpr std::chrono::seconds peer_timeout{15}; // Every listener asks within t
 constexpr std::chrono::seconds reminder{5};      // While the database is away.
 constexpr milliseconds listen_pause_least{20};   // Between two attempts to listen.
 constexpr milliseconds listen_pause_most{500};
+constexpr std::chrono::hours stalled_login_patience{1}; // Its connection may have been lost.
 constexpr milliseconds relayed_pause_min{100}; // Relay even if the poll interval is shorter.
 
 /// A fault with all that the log may know of it.
@@ -323,8 +324,14 @@ boost::asio::awaitable<void> watcher::listen() {
 }
 
 boost::asio::awaitable<void> watcher::listen_once() {
+    // Each further attempt would leave another session on the server.
+    const auto give_up_at = clock::now() + stalled_login_patience;
+    while (stalled_.count() > 0 && clock::now() < give_up_at && !is_closing_)
+        co_await closing_.wait(clock::now() + listen_pause_most);
+    stalled_.clear();
+    if (is_closing_) co_return;
     const auto until = clock::now() + watch_patience;
-    ear_ = co_await connection::open(loop_.executor(), listen_at_, until);
+    ear_ = co_await connection::open(loop_.executor(), listen_at_, until, &stalled_);
     query listen(queries::listen);
     co_await ask(*ear_, std::move(listen), until);
     is_listening_.store(true);

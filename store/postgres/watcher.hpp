@@ -118,6 +118,7 @@ private:
     known_heads heads_;    // Recently reported to the observer.
     notification_relay relay_{loop_, pool_, [this] { poke(); }};
     std::unique_ptr<connection> ear_;
+    stalled_logins stalled_;
     std::string name_; // Tells its questions from those of other gateways.
     std::uint64_t question_ = 0;
     signal poll_now_;

@@ -51,9 +51,10 @@ connection::connection(asio::any_io_executor loop, raw_connection made)
 
 connection::~connection() = default;
 
-asio::awaitable<std::unique_ptr<connection>>
-connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
-    raw_connection made = co_await connect(loop, where, deadline);
+asio::awaitable<std::unique_ptr<connection>> connection::open(
+    asio::any_io_executor loop, const dsn& where, deadline_t deadline, stalled_logins* stalled
+) {
+    raw_connection made = co_await connect(loop, where, deadline, stalled);
     auto opened = std::make_unique<connection>(loop, std::move(made));
     const std::string encoding = opened->pipeline_->server_encoding();
     if (!encoding.empty() && encoding != "UTF8")

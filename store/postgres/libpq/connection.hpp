@@ -32,8 +32,12 @@ public:
     /// resolved by Asio, so the loop is never blocked by DNS. Throws postgres_fault
     /// (errc::unavailable, also for a refused login: somebody may be mending it; errc::foreign only
     /// for a database whose encoding is not UTF8). `where` outlives the call.
-    [[nodiscard]] static boost::asio::awaitable<std::unique_ptr<connection>>
-    open(boost::asio::any_io_executor loop, const dsn& where, deadline_t deadline);
+    [[nodiscard]] static boost::asio::awaitable<std::unique_ptr<connection>> open(
+        boost::asio::any_io_executor loop,
+        const dsn& where,
+        deadline_t deadline,
+        stalled_logins* stalled = nullptr
+    );
 
     /// Unlike open(), this neither checks nor configures the session.
     connection(boost::asio::any_io_executor loop, raw_connection made);

@@ -11,6 +11,7 @@
 #include <memory>
 #include <new>
 #include <optional>
+#include <poll.h>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -79,18 +80,31 @@ postgres_fault no_answer(const dsn::host& to) {
         "no response in time from the server at " + shown(to)};
 }
 
-asio::awaitable<raw_connection>
-connect_to(asio::any_io_executor loop, const dsn& where, dsn::host to, deadline_t until) {
+asio::awaitable<raw_connection> connect_to(
+    asio::any_io_executor loop,
+    const dsn& where,
+    dsn::host to,
+    deadline_t until,
+    stalled_logins* stalled
+) {
     raw_connection made = start(where, to);
     if (PQstatus(made.get()) == CONNECTION_BAD) throw fault_of_connecting(*made);
     socket_watch watch(loop);
     auto wanted = socket_watch::interest::write;
+    // Over TCP, only a response shows that the server has started a process.
+    bool has_session = to.address.empty() && (to.name.empty() || to.name.find_first_of("/@") == 0);
     for (;;) {
         watch.watch(PQsocket(made.get()));
         const bool is_in_time = co_await watch.wait(wanted, until);
         // PQconnectPoll may close the socket and open another one with the same number.
         watch.release();
+        const bool is_reading = wanted == socket_watch::interest::read;
+        if (!is_in_time && has_session && is_reading && stalled != nullptr) {
+            stalled->add(std::move(made));
+            throw stalled_login();
+        }
         if (!is_in_time) throw no_answer(to);
+        has_session |= is_reading;
         switch (PQconnectPoll(made.get())) {
         case PGRES_POLLING_OK:
             co_return made;
@@ -128,8 +142,17 @@ void finish_connection::operator()(pg_conn* raw) const noexcept {
     PQfinish(raw);
 }
 
-asio::awaitable<raw_connection>
-connect(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
+std::size_t stalled_logins::count() noexcept {
+    std::erase_if(attempts_, [](const raw_connection& attempt) {
+        pollfd socket{PQsocket(attempt.get()), POLLIN, 0};
+        return ::poll(&socket, 1, 0) != 0;
+    });
+    return attempts_.size();
+}
+
+asio::awaitable<raw_connection> connect(
+    asio::any_io_executor loop, const dsn& where, deadline_t deadline, stalled_logins* stalled
+) {
     const std::vector<dsn::host> hosts = where.hosts();
     std::optional<postgres_fault> reported;
     // A standby's "session is read-only" has no SQLSTATE, and must not hide why the primary
@@ -150,11 +173,14 @@ connect(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
         for (std::size_t i = 0; i < addresses.size(); ++i) {
             const deadline_t until = capped(share_of(hosts_end, addresses.size() - i), where);
             try {
-                raw_connection made = co_await connect_to(loop, where, addresses[i], until);
+                raw_connection made =
+                    co_await connect_to(loop, where, addresses[i], until, stalled);
                 where.note_connected(host);
                 co_return made;
             } catch (const postgres_fault& fault) {
                 note(fault);
+                // The other addresses lead to the same server.
+                if (fault.detail() == stalled_login().detail()) break;
             }
         }
     }

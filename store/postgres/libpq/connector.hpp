@@ -10,6 +10,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <memory>
+#include <vector>
 
 struct pg_conn;
 
@@ -21,10 +22,29 @@ struct finish_connection {
 
 using raw_connection = std::unique_ptr<pg_conn, finish_connection>;
 
+/// Attempts that have timed out after the server had begun their sessions. Such a session waits for
+/// a lock on a system catalog without any time limit, and does not notice a closed connection.
+class stalled_logins {
+public:
+    void add(raw_connection attempt) { attempts_.push_back(std::move(attempt)); }
+
+    /// Closes the attempts to which the server has responded by now, and counts the others.
+    [[nodiscard]] std::size_t count() noexcept;
+
+    void clear() noexcept { attempts_.clear(); }
+
+private:
+    std::vector<raw_connection> attempts_;
+};
+
 /// Throws the postgres_fault of the first server that refused the session, or else that of the last
-/// address tried. `where` outlives the call.
-boost::asio::awaitable<raw_connection>
-connect(boost::asio::any_io_executor loop, const dsn& where, deadline_t deadline);
+/// address tried. `where` and `stalled`, which can be null, must outlive the call.
+boost::asio::awaitable<raw_connection> connect(
+    boost::asio::any_io_executor loop,
+    const dsn& where,
+    deadline_t deadline,
+    stalled_logins* stalled
+);
 
 /// True if the server does not respond or accepts no connections at all. This call blocks.
 [[nodiscard]] bool is_server_down(const dsn& where);

@@ -101,6 +101,14 @@ postgres_fault unconfirmed_commit() {
         "the wait for synchronous replication was canceled"};
 }
 
+postgres_fault stalled_login() {
+    return {
+        errc::unavailable,
+        "the database does not complete new logins",
+        {},
+        "it may be overloaded, or a command such as VACUUM FULL may have locked a system catalog"};
+}
+
 postgres_fault fault_of(std::string sqlstate, std::string words) {
     if (sqlstate == "42883" && words.find("close_after =>") != std::string::npos)
         return {errc::unavailable, close_after_advice, std::move(sqlstate), std::move(words)};

@@ -64,6 +64,9 @@ private:
 /// The commit's wait for a standby was cut short: it is durable on this server alone.
 [[nodiscard]] postgres_fault unconfirmed_commit();
 
+/// See stalled_logins.
+[[nodiscard]] postgres_fault stalled_login();
+
 /// By the closed list of what each SQLSTATE means. Unknown ones are `unavailable`.
 [[nodiscard]] postgres_fault fault_of(std::string sqlstate, std::string words);
 

@@ -18,7 +18,7 @@ struct free_notification {
 
 constexpr const char* late_statement = "no response to a statement";
 constexpr const char* late_commit =
-    "a commit is still in progress, possibly waiting for a standby to confirm it";
+    "no response to a write, which may be waiting for a lock or a standby";
 
 /// COPY would wait for data that nobody has, and nothing but the end gets it out of that.
 postgres_fault no_copy() {

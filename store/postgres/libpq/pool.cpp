@@ -281,15 +281,17 @@ void pool::renew_after(const postgres_fault& fault) noexcept {
 asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     const auto began = clock::now();
     if (connect_fault_ && began < next_connect_) throw postgres_fault(*connect_fault_);
+    if (in_use_ + idle_.size() + stalled_.count() > limits_.connections_max) throw stalled_login();
     std::unique_ptr<connection> opened;
     try {
-        opened = co_await connection::open(loop_, where_, deadline);
+        opened = co_await connection::open(loop_, where_, deadline, &stalled_);
     } catch (const postgres_fault& fault) {
         const bool is_timeout = clock::now() >= deadline;
         if (!is_timeout || (deadline - began >= significant_timeout && connected_at_ < began))
             note_failure(fault);
         throw;
     }
+    stalled_.clear(); // Their connections were lost, or they are about to finish.
     connect_fault_.reset();
     connect_pause_ = {};
     connected_at_ = clock::now();

@@ -6,7 +6,7 @@
 //  - The last few connections are reserved for the workloads that have none.
 //  - Writes can block indefinitely, so they leave one open connection to the reads, unless the
 //    server allows only one.
-//  - An overdue connection counts until its session has ended.
+//  - An overdue connection or a stalled login counts until its session has ended.
 //
 // After a failed attempt to connect, the next ones fail at once for a short time. Single thread.
 
@@ -169,6 +169,7 @@ private:
     std::size_t writing_ = 0; // and for writes.
     std::vector<entry> idle_; // In the order of their return.
     std::vector<entry> overdue_;
+    stalled_logins stalled_;
     std::atomic<std::size_t> open_{0};
 
     std::uint64_t generation_ = 0; // Connections of an earlier one are not used again.

@@ -15,7 +15,7 @@ import { as } from "../../support/credentials.mjs";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { at, call, fill, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
-import { SqlSession, usesPostgres } from "../../support/postgres.mjs";
+import { PostgresServer, SqlSession, usesPostgres } from "../../support/postgres.mjs";
 import { countOf, setRule } from "../../support/retention.mjs";
 import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
 import { until } from "../../support/wait.mjs";
@@ -110,6 +110,35 @@ describe("problems of the store", { concurrency: true }, () => {
     assert.doesNotMatch(description, /secret/);
     assert.equal((await call(gateway, "GET", "/readyz")).status, 200);
     await owner.run("DROP TRIGGER reject ON streamld.event");
+    await untilHealthy(gateway);
+  });
+
+  test("a prepared transaction that locks a stream gets its own remedy", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false, settings: { max_prepared_transactions: 1 } });
+    const gateway = await startGateway(t, { store: server.url() });
+    await publish(gateway, "s", 1);
+    const prepare = "BEGIN; SET LOCAL streamld.notify = off; SELECT streamld.publish('s', '1'); PREPARE TRANSACTION 'lost'";
+    const owner = await openSession(t, gateway, prepare);
+    const answer = post(gateway, "s");
+
+    const { remedy } = await listedProblem(gateway, "stream-locked", /held by a prepared transaction/);
+
+    assert.match(remedy, /ROLLBACK PREPARED/);
+    await owner.run("ROLLBACK PREPARED 'lost'");
+    await answer;
+  });
+
+  test("a missing privilege for saved offsets is a problem until it is granted", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false });
+    const admin = await openSession(t, { store: server.url() }, "CREATE ROLE guest LOGIN; GRANT CREATE ON DATABASE postgres TO guest");
+    const gateway = await startGateway(t, { store: server.url("postgres", "guest") });
+    await publish(gateway, "s", 1);
+    await admin.run("REVOKE INSERT ON streamld.consumer FROM guest");
+
+    assert.equal((await call(gateway, "PUT", at("s", "/consumers/c"), { body: '{"offset":1}' })).status, 503);
+
+    assert.match((await listedProblem(gateway, "store-unavailable", /permission/)).remedy, /^grant/);
+    await admin.run("GRANT INSERT ON streamld.consumer TO guest");
     await untilHealthy(gateway);
   });
 

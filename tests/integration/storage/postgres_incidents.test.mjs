@@ -24,12 +24,26 @@ import { until } from "../../support/wait.mjs";
 // See docs/operations/postgres.md.
 const documentedConnections = 18;
 const longestLimitSeconds = 31;
+const ownSessions = 2;
 const incidentSeconds = longestLimitSeconds + 8;
+
+const processesOf = (server) => readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, "utf8").match(/\d+/g).map(Number);
+
+/** Counts the clients' processes, because pg_stat_activity omits those whose login has not finished. */
+function countClients(server) {
+  return processesOf(server).filter((pid) => {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("127.0.0.1(");
+    } catch {
+      return false; // It has ended.
+    }
+  }).length;
+}
 
 /** Signals the server and its processes, except the test's own sessions. */
 function signalServer({ server, application, observer }, signal) {
   process.kill(server.pid, signal);
-  for (const pid of readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, "utf8").match(/\d+/g).map(Number)) {
+  for (const pid of processesOf(server)) {
     try {
       if (pid !== application.backend && pid !== observer.backend) process.kill(pid, signal);
     } catch (error) {
@@ -50,7 +64,13 @@ const incidents = {
     begin: ({ application }) => application.run("BEGIN; SELECT streamld.publish('s', '1')"),
     end: ({ application }) => application.run("ROLLBACK"),
     problem: (scene) => ["stream-locked", heldByApplication(scene)],
+    onlyProblem: true,
     servesReads: true,
+  },
+  "a locked system catalog": {
+    begin: ({ application }) => application.run("BEGIN; LOCK TABLE pg_trigger"),
+    end: ({ application }) => application.run("ROLLBACK"),
+    problem: () => ["store-unavailable", /keep failing/],
   },
   "a frozen server": {
     begin: (scene) => signalServer(scene, "SIGSTOP"),
@@ -102,14 +122,16 @@ async function createScene(t, incident, isPooled) {
   const args = isPooled ? ["--postgres-listen-url", server.url()] : [];
   const gateway = await startGateway(t, { store: withParts(database, { port: network.port }), args });
   await publish(gateway, "s", 0);
+  await publish(gateway, "other", 0);
   const countSessions = (condition) =>
     observer.value(`SELECT count(*)::int FROM pg_stat_activity WHERE application_name LIKE 'streamld%' AND ${condition}`);
+  await countSessions("true"); // The session cannot load its caches while a catalog is locked.
   return { server, application, observer, network, gateway, countSessions };
 }
 
 const requests = [
   (gateway) => call(gateway, "POST", at("s", "/events"), { body: JSON.stringify(randomBytes(4000).toString("hex")), fresh: true }),
-  (gateway, client) => call(gateway, "PUT", at("s", `/consumers/c${client}`), { body: '{"offset":1}', fresh: true }),
+  (gateway, client) => call(gateway, "PUT", at("other", `/consumers/c${client}`), { body: '{"offset":1}', fresh: true }),
   (gateway, client) => call(gateway, "GET", at("s", `/events?after=0&limit=${client}`), { fresh: true }),
 ];
 
@@ -132,7 +154,7 @@ function keepRunning(t, jobs) {
 async function survives(t, incident, scene) {
   const { gateway, observer, countSessions } = scene;
   const counts = [];
-  const stopCounting = keepRunning(t, [[500, async () => counts.push(await countSessions("true"))]]);
+  const stopCounting = keepRunning(t, [[500, () => counts.push(countClients(scene.server) - ownSessions)]]);
 
   await incident.begin(scene);
   const began = Date.now();
@@ -145,6 +167,7 @@ async function survives(t, incident, scene) {
     assert.doesNotMatch(gateway.stderr, /has recovered/);
     if (incident.servesReads) assert.equal((await requests[2](gateway, 1)).status, 200);
     const isTooOld = `xact_start < now() - interval '${longestLimitSeconds + 4}s' AND wait_event IS DISTINCT FROM 'SyncRep'`;
+    if (incident.onlyProblem) assert.doesNotMatch(gateway.stderr, /keep failing/);
     if (!incident.stopsTimers) assert.equal(await countSessions(isTooOld), 0);
   } finally {
     await incident.end(scene);

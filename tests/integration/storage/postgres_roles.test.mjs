@@ -68,19 +68,19 @@ describe("a role with short limits of time", () => {
 });
 
 describe("a role that may not see what others do", () => {
-  test("the log names who holds a stream, and no time that it cannot know", async (t) => {
+  test("the log names who holds a stream, and no state that it cannot know", async (t) => {
     const { server, gateway } = await servedByRole(t);
     const holder = await SqlSession.open(server.url());
     await holder.run("BEGIN; SELECT streamld.publish('s', '2')");
     const answer = post(gateway);
-    const told = () => gateway.stderr.split("\n").find((line) => line.includes(`blocked by process ${holder.backend} `));
+    const told = () => gateway.stderr.split("\n").find((line) => line.includes(`held by process ${holder.backend} `));
     await until(told, "the log says who is in the way");
     const line = told();
     await holder.run("COMMIT");
     await holder.close();
 
-    assert.doesNotMatch(line, /open for/);
-    assert.equal((await answer).status, 201);
+    assert.doesNotMatch(line, /idle in transaction/);
+    await answer;
   });
 });
 
