@@ -24,10 +24,12 @@ SELECT first, last, fingerprint
 FROM streamld.idempotency
 WHERE stream_id = (SELECT id FROM streamld.stream WHERE name = $1) AND token = $2)";
 
-// Columns of a page's rows behind those of the bounds.
-enum page_column {
-    epoch_column,
-    sequence_column = bounds_columns,
+// A page with this many events is read with read_range.sql, if possible.
+constexpr offset_t range_events_min = 1024;
+
+// Counted from the first column of an event.
+enum event_column {
+    sequence_column,
     created_at_column,
     millisecond_column,
     is_snapshot_column,
@@ -37,17 +39,21 @@ enum page_column {
     payload_column,
     attributes_column,
     json_wrapper_column,
-    scanned_column,
+    event_columns,
 };
+
+// In the rows of a page, the event's columns follow those of the bounds.
+constexpr int epoch_column = 0;
+constexpr int scanned_column = bounds_columns + event_columns;
 
 /// Copies a page's texts into one piece of memory that the page owns.
 class page_arena {
 public:
-    page_arena(event_page& page, const result& rows, int first, int end) {
+    page_arena(event_page& page, const result& rows, int first, int end, int base) {
         std::size_t size = 0;
         for (int row = first; row < end; ++row)
             for (const int column : {payload_column, key_column, content_type_column})
-                size += rows.bytes(row, column).size();
+                size += rows.bytes(row, base + column).size();
         page.bytes = std::make_unique_for_overwrite<char[]>(size);
         next_ = page.bytes.get();
     }
@@ -76,31 +82,66 @@ bool is_sparse(const read_request& request) noexcept {
     return !request.offsets.empty() || request.includes_kept;
 }
 
-} // namespace
-
-void fill_events(event_page& page, const result& rows, int first, int end) {
-    page_arena arena(page, rows, first, end);
+void copy_events(event_page& page, const result& rows, int first, int end, int base) {
+    page_arena arena(page, rows, first, end, base);
     page.events.reserve(static_cast<std::size_t>(end - first));
     for (int row = first; row < end; ++row) {
         event_view& event = page.events.emplace_back();
-        event.offset = rows.integer(row, sequence_column);
-        event.created_at = rows.integer(row, created_at_column);
-        event.millisecond = static_cast<std::int16_t>(rows.integer(row, millisecond_column));
-        event.is_snapshot = rows.boolean(row, is_snapshot_column);
-        event.is_checked = rows.boolean(row, is_checked_column);
-        event.content_type = rows.is_null(row, content_type_column)
+        event.offset = rows.integer(row, base + sequence_column);
+        event.created_at = rows.integer(row, base + created_at_column);
+        event.millisecond = static_cast<std::int16_t>(rows.integer(row, base + millisecond_column));
+        event.is_snapshot = rows.boolean(row, base + is_snapshot_column);
+        event.is_checked = rows.boolean(row, base + is_checked_column);
+        event.content_type = rows.is_null(row, base + content_type_column)
                                  ? default_content_type
-                                 : arena.keep(rows.bytes(row, content_type_column));
-        event.key = arena.keep(rows.bytes(row, key_column));
-        event.payload = arena.keep(rows.bytes(row, payload_column));
-        if (!rows.is_null(row, attributes_column))
+                                 : arena.keep(rows.bytes(row, base + content_type_column));
+        event.key = arena.keep(rows.bytes(row, base + key_column));
+        event.payload = arena.keep(rows.bytes(row, base + payload_column));
+        if (!rows.is_null(row, base + attributes_column))
             wrap_event(
                 page,
                 event,
-                rows.bytes(row, attributes_column),
-                rows.boolean(row, json_wrapper_column)
+                rows.bytes(row, base + attributes_column),
+                rows.boolean(row, base + json_wrapper_column)
             );
     }
+}
+
+/// Returns nothing unless the next events_max events, up to `through`, all exist and fit the page.
+/// The bounds come from a later snapshot than the events, so they show any trim that has removed
+/// some.
+awaitable<std::optional<event_page>>
+read_range(connection& db, read_request request, offset_t count, deadline_t deadline) {
+    std::vector<query> statements(1, index_plans_query());
+    query& events = statements.emplace_back(query_file("read_range"));
+    events.text(request.stream).integer(request.after).integer(request.after + count);
+    events.integer(as_limit(request.bytes_max)).allow_prepare();
+    const std::vector<read_request> only_bounds(1, {.stream = request.stream, .events_max = 0});
+    statements.emplace_back(pages_query(only_bounds, 1)).allow_prepare();
+    const std::vector<result> results = co_await db.exchange(std::move(statements), deadline);
+
+    const result& rows = results.at(1);
+    event_page page = page_in(results.at(2), 0, 0);
+    page.scanned = std::min(request.after + count, page.bounds.head);
+    const bool is_complete = rows.rows() > 0 && rows.rows() == page.scanned - request.after;
+    if (!is_complete || page.bounds.horizon > request.after) co_return std::nullopt;
+    copy_events(page, rows, 0, rows.rows(), 0);
+    co_return page;
+}
+
+/// The number of events that read_range() should read, or 0 if it does not suit the requests.
+offset_t range_length(const std::vector<read_request>& requests) noexcept {
+    const read_request& first = requests.front();
+    if (requests.size() > 1 || is_sparse(first) || !first.key.empty()) return 0;
+    const auto events_max = static_cast<offset_t>(std::min(first.events_max, page_events_max));
+    const offset_t count = std::min(first.through - first.after, events_max);
+    return first.through != offset_max && count >= range_events_min ? count : 0;
+}
+
+} // namespace
+
+void fill_events(event_page& page, const result& rows, int first, int end) {
+    copy_events(page, rows, first, end, bounds_columns);
 }
 
 query pages_query(const std::vector<read_request>& requests, std::size_t bytes_max) {
@@ -137,6 +178,12 @@ event_page page_in(const result& rows, int first, int last) {
 awaitable<std::vector<event_page>> read_pages(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
+    std::vector<event_page> pages;
+    if (const offset_t count = range_length(requests); count > 0) {
+        auto range = co_await read_range(db, requests.front(), count, deadline);
+        if (range) pages.push_back(std::move(*range));
+        if (range) co_return pages;
+    }
     query what = pages_query(requests, bytes_max);
     what.allow_prepare();
     auto reading =
@@ -144,7 +191,6 @@ awaitable<std::vector<event_page>> read_pages(
             ? ask_with_index_plans(db, sparse_pages_query(std::move(what), requests), deadline)
             : ask(db, std::move(what), deadline);
     const result rows = co_await std::move(reading);
-    std::vector<event_page> pages;
     int first = 0;
     for (int row = 0; row < rows.rows(); ++row) {
         if (rows.is_null(row, scanned_column)) continue;

@@ -1,6 +1,6 @@
 #pragma once
-// Reads pages of events, and the newest event of each key. Each read is one statement, so bounds
-// and events come from one snapshot. Runs on the engine's loop, and throws store::error.
+// Reads pages of events, and the newest event of each key. The bounds and the events of a page
+// are as if they came from one snapshot. Runs on the engine's loop, and throws store::error.
 
 #include "store/postgres/libpq/connection.hpp"
 
