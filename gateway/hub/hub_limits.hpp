@@ -37,6 +37,9 @@ struct hub_limits {
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
+
+    /// The summaries of buckets, which all shards share.
+    [[nodiscard]] std::size_t summary_bytes_max() const noexcept { return 2 * tail_bytes_max; }
 };
 
 [[nodiscard]] inline std::chrono::steady_clock::time_point read_deadline(const hub_limits& limits) {

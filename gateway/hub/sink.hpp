@@ -4,12 +4,17 @@
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
+#include "hub/pattern/journal_coverage.hpp"
 #include "hub/signal.hpp"
 #include "metrics/probes.hpp"
 
 #include <boost/assert.hpp>
 
 namespace streamld {
+
+/// A place in a range: the entry and the sequence of a journal_place, or a stream's sequence number
+/// and 0.
+using range_place = std::pair<std::int64_t, offset_t>;
 
 class feed_block;
 class stream_subscription;
@@ -61,6 +66,10 @@ public:
 
     /// A stream's cursor has moved to `scanned`, possibly past events that do not match.
     virtual void moved(offset_t /*scanned*/) {}
+
+    /// A page of a pattern's range in framing::scanned has been read. Its items follow, if it has
+    /// any.
+    virtual void read_journal(const journal_coverage& /*page*/) {}
 
     /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
     virtual void overtaken(offset_t /*horizon*/) {}

@@ -57,6 +57,11 @@ public:
     [[nodiscard]] virtual reader_place place() const = 0;
     [[nodiscard]] virtual std::int64_t lag() const = 0;
 
+    /// Makes a range continue after `from`, which can be anywhere in it. The next page need not go
+    /// beyond `stop`. The range must not read a table.
+    virtual void seek(range_place from, range_place stop) = 0;
+    [[nodiscard]] virtual range_place range_position() const noexcept = 0;
+
 protected:
     struct source_state {
         next_item item;

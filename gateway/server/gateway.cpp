@@ -1,6 +1,7 @@
 #include "server/gateway.hpp"
 
 #include "base/log.hpp"
+#include "metrics/metric_writer.hpp"
 #include "retention/expirer.hpp"
 #include "retention/keeper.hpp"
 #include "schemas/schema_watch.hpp"
@@ -59,16 +60,20 @@ gateway::gateway(
       watched_(
           store::with_priority(*engine_, store::read_priority::service), settings.metrics_streams
       ),
-      services_{
-          .engine = *engine_,
-          .fanout = fanout_,
-          .authenticator = who_,
-          .retention_rules = rules_,
-          .schema_rules = schemas_,
-          .appends = appends_,
-          .watched = watched_,
-          .metrics_text = [this](const metrics_filter& filter) { return metrics_text(filter); },
-      } {
+      summaries_(settings.hub.summary_bytes_max()), services_{
+                                                        .engine = *engine_,
+                                                        .fanout = fanout_,
+                                                        .authenticator = who_,
+                                                        .retention_rules = rules_,
+                                                        .schema_rules = schemas_,
+                                                        .appends = appends_,
+                                                        .watched = watched_,
+                                                        .summaries = summaries_,
+                                                        .metrics_text =
+                                                            [this](const metrics_filter& filter) {
+                                                                return metrics_text(filter);
+                                                            },
+                                                    } {
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
@@ -189,8 +194,12 @@ std::string gateway::metrics_text(const metrics_filter& is_visible) const {
     if (identity_)
         reloads.certificate_expires_at =
             std::chrono::system_clock::to_time_t(identity_->expires_at());
+    metric_writer caches;
+    caches.gauge(
+        "bucket_cache_bytes", "Memory used by the cached summaries of buckets.", summaries_.bytes()
+    );
     return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
-           background_.metrics(is_visible);
+           caches.take() + background_.metrics(is_visible);
 }
 
 } // namespace streamld::app

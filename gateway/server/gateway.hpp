@@ -87,6 +87,7 @@ private:
     api::watched_streams watched_;
     api::durable::append_queues appends_;
     schemas::schema_registry schemas_;
+    summary_cache summaries_;
     api::shared_services services_;
     service_list background_;
     key_refresher* keys_ = nullptr; // One of background_.

@@ -30,6 +30,7 @@ if (given.help) {
   console.log(`usage: ./dev bench [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick]
                    [--cores one|all] [WORKLOAD...|headline]
        ./dev bench [--quick] growth [readers|payload|streams|log...]
+       ./dev bench [--rounds N] [--quick] charts
        ./dev bench production [--against BINARY] [--quick] [--seconds N] [retention|restart|rate...]
        ./dev bench production paired --against BINARY [--quick] [--seconds N]
        ./dev bench --list
@@ -134,8 +135,13 @@ if (names[0] === "growth") {
   console.log(await measureGrowth(names.slice(1), given.quick));
   process.exit(0);
 }
+process.env.STREAMLD_BIN ??= resolve("build/release/streamld"); // The tests' helpers read it when they are imported.
+if (names[0] === "charts") {
+  const { measureCharts } = await import("./charts.mjs");
+  console.log(await measureCharts(rounds, given.quick));
+  process.exit(0);
+}
 if (names[0] === "production") {
-  process.env.STREAMLD_BIN ??= resolve("build/release/streamld"); // The tests' helpers read it when they are imported.
   const { measureProduction } = await import("./production/run.mjs");
   const builds = gateways.map((gateway) => ({ binary: process.env.STREAMLD_BIN, ...gateway }));
   const { markdown, hasFailed } = await measureProduction(names.slice(1), builds, { isQuick: given.quick, seconds: given.seconds && seconds });

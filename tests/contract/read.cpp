@@ -62,6 +62,27 @@ CONTRACT_CASE(page_ends_behind_the_event_that_reaches_the_bytes) {
     BOOST_TEST(page.scanned == 3);
 }
 
+CONTRACT_CASE(long_range_follows_the_rules_of_a_page) {
+    store.publish_many("a", 3000);
+    auto request = page_of("a", 100, 2000);
+    request.through = 5000;
+    const auto range_of = [&] {
+        const auto page = store.read(request);
+        BOOST_TEST(page.bounds.head == 3000);
+        BOOST_TEST(page.scanned == page.offsets().back());
+        return offsets{page.offsets().front(), page.offsets().back()};
+    };
+
+    BOOST_TEST(range_of() == (offsets{101, 2100}), per_element());
+    request.after = 1500;
+    BOOST_TEST(range_of() == (offsets{1501, 3000}), per_element());
+    store.trim("a", 1600);
+    BOOST_TEST(range_of() == (offsets{1601, 3000}), per_element());
+    request.after = 1600;
+    request.bytes_max = 1;
+    BOOST_TEST(range_of() == (offsets{1601, 1601}), per_element());
+}
+
 CONTRACT_CASE(through_bounds_the_page) {
     store.publish_many("a", 10);
     auto request = page_of("a", 2, 100);

@@ -7,7 +7,7 @@ from graphlib import TopologicalSorter
 from sources import ROOT, cpp_files, finish
 
 HUB = {"hub", "hub/pattern", "encoding", "metrics", "base", "store"}
-BELOW_API = HUB | {"delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
+BELOW_API = HUB | {"buckets", "delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
 EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
 BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
 HANDLERS = {"api/streams", "api/live", "api/websocket", "api/site", "api/durable"}
@@ -32,6 +32,7 @@ LAYERS = {
     "gateway/rules": {"store"},
     "gateway/retention": HUB | {"rules"},
     "gateway/mirror": HUB | {"http_client"},
+    "gateway/buckets": HUB,
     "gateway/delivery": HUB | {"net"},
     "gateway/schemas/checker": {"base", "store"},
     "gateway/schemas": {"schemas/checker", "rules", "metrics", "base", "store"},

@@ -14,7 +14,7 @@
 #include "base/time_slice.hpp"
 #include "base/units.hpp"
 #include "base/utc_time.hpp"
-#include "delivery/bucket_sink.hpp"
+#include "buckets/bucket_reader.hpp"
 #include "encoding/json_members.hpp"
 #include "store/common/json_text.hpp"
 
@@ -23,6 +23,11 @@
 namespace streamld::api {
 
 namespace {
+
+struct sample_query : sample_selection {
+    time_period period = {};
+    std::size_t groups_max = 0;
+};
 
 /// The distinct values of `field`, `by` or `time`.
 std::vector<std::string> read_selectors(const parameters& query, const std::string& name) {
@@ -70,12 +75,12 @@ std::optional<std::int64_t> read_period_bound(const parameters& query, std::stri
 }
 
 sample_query read_sample_query(const parameters& query) {
-    sample_query wanted{read_selectors(query, "field"), read_selectors(query, "by"), {}};
+    sample_query wanted{{read_selectors(query, "field"), read_selectors(query, "by"), {}}};
     for (std::string& field : read_selectors(query, "time"))
         wanted.time_field = std::move(field);
-    wanted.since_ms = read_period_bound(query, "since").value_or(wanted.since_ms);
-    wanted.until_ms = read_period_bound(query, "until").value_or(wanted.until_ms);
-    if (wanted.since_ms >= wanted.until_ms)
+    wanted.period.since_ms = read_period_bound(query, "since").value_or(wanted.period.since_ms);
+    wanted.period.until_ms = read_period_bound(query, "until").value_or(wanted.period.until_ms);
+    if (wanted.period.since_ms >= wanted.period.until_ms)
         throw problem(kind::invalid_parameter, "`since` must be earlier than `until`");
     wanted.groups_max = static_cast<std::size_t>(read_count(query, "limit", 1, 200).value_or(50));
     return wanted;
@@ -102,11 +107,12 @@ boost::asio::awaitable<opened_read> open_period(exchange& request, const sample_
         range.start = {store::start_kind::oldest};
         if (range.pattern) range.pattern->after.emplace();
     } else if (range.start.kind == store::start_kind::moment) {
-        range.start.value = std::max<std::int64_t>(query.since_ms, 0); // An age was parsed twice.
+        range.start.value =
+            std::max<std::int64_t>(query.period.since_ms, 0); // An age was parsed twice.
     }
     // The journal has no index of times, so only the range of a stream can end early.
-    if (!query.time_field && !range.pattern && query.until_ms < present_moment()) {
-        const std::vector<std::int64_t> end(1, std::max<std::int64_t>(query.until_ms, 0));
+    if (!query.time_field && !range.pattern && query.period.until_ms < present_moment()) {
+        const std::vector<std::int64_t> end(1, std::max<std::int64_t>(query.period.until_ms, 0));
         const auto found = co_await request.read(&store::engine::find_moments, range.stream, end);
         if (found.bounds.exists && found.offsets.front() <= found.bounds.head) {
             range.through = found.offsets.front() - 1;
@@ -160,10 +166,10 @@ void append_bucket(std::string& out, std::int64_t start_ms, const bucket& one, b
 
 boost::asio::awaitable<void>
 append_series(std::string& out, const sample_query& query, const bucket_summary& summary) {
-    const auto& all = summary.table.all_series();
+    const auto& all = summary.table().all_series();
     time_slice slice;
     for (std::size_t field = 0; field < query.series_per_group(); ++field) {
-        for (const auto& group : summary.groups) {
+        for (const auto& group : summary.groups()) {
             const std::size_t index = group.second + field;
             if (index >= all.size() || all[index].empty()) continue;
             if (out.back() != '[') out += ',';
@@ -180,9 +186,58 @@ append_series(std::string& out, const sample_query& query, const bucket_summary&
     }
 }
 
-answer_t summarize(exchange& request) {
-    const sample_query query = read_sample_query(request.query);
-    bucket_summary summary{empty_table_for(request.query)};
+bucket_range range_of(const opened_read& opened, const access& rights) {
+    const subscribe_request& request = opened.request;
+    bucket_range range{.name = request.name(), .filter = request.view};
+    if (request.pattern) {
+        const pattern_opening& start = opened.pattern;
+        range.epoch = start.from.epoch;
+        range.granted = patterns_of(granted_streams(rights.allowed(), request));
+        range.from = {start.from.place.entry, start.from.place.sequence};
+        range.to = {start.head.entry, start.head.sequence};
+    } else {
+        range.epoch = opened.stream.bounds.epoch;
+        range.from = {opened.stream.after, 0};
+        range.to = {opened.stream.through, 0};
+        range.may_skip_start = !opened.notice().empty();
+    }
+    return range;
+}
+
+boost::asio::awaitable<void> scan_range(
+    exchange& request,
+    opened_read opened,
+    const sample_query& query,
+    scan_scheduler::ticket& turn,
+    std::int64_t assumed_step_max_ms,
+    bucket_result& result
+) {
+    shard_services& shard = request.shard;
+    bucket_reader reader(
+        {shard.hub, shard.watchdog, request.shared.summaries, turn},
+        range_of(opened, request.rights),
+        query,
+        assumed_step_max_ms,
+        result
+    );
+    bounded_read read(request, transport::ndjson, std::move(opened), reader.output());
+    bounded_read::driver drive = [&reader](subscription& source) { return reader.run(source); };
+    co_await read.scan(std::move(drive));
+    if (!result.gap && result.summary.table().has_overflowed())
+        throw problem(
+            kind::invalid_parameter,
+            "the result would have more than " + std::to_string(bucket_table::buckets_max) +
+                " buckets; use a longer `step` or a shorter period, or omit `step`"
+        );
+}
+
+/// Returns nothing if cached summaries have made an automatic step wider than the samples require.
+/// It then lowers `assumed_step_max_ms` to the required step.
+answer_t
+try_summarize(exchange& request, const sample_query& query, std::int64_t& assumed_step_max_ms) {
+    bucket_result result{
+        {empty_table_for(request.query), query.period, query.series_per_group(), query.groups_max}};
+    const bucket_summary& summary = result.summary;
     if (!request.http->try_reserve(page_bytes_max))
         co_await reserve_response(request, page_bytes_max);
     opened_read opened = co_await open_period(request, query);
@@ -196,25 +251,32 @@ answer_t summarize(exchange& request) {
     add_continuation(body, opened);
     read_notice notice = opened.notice();
 
-    bucket_sink output(request.shard.turn.loop(), query, summary);
-    bounded_read read(request, transport::ndjson, std::move(opened), output);
-    co_await read.scan();
-    if (summary.gap) co_return gap_response(*summary.gap, false);
-    if (summary.table.has_overflowed())
-        throw problem(
-            kind::invalid_parameter,
-            "the result would have more than " + std::to_string(bucket_table::buckets_max) +
-                " buckets; use a longer `step` or a shorter period, or omit `step`"
-        );
+    scan_scheduler::ticket turn(request.shard.scans); // Also for writing the response.
+    co_await scan_range(request, std::move(opened), query, turn, assumed_step_max_ms, result);
+    if (result.gap) co_return gap_response(*result.gap, false);
+    if (summary.table().is_too_wide()) {
+        assumed_step_max_ms = summary.table().required_step_ms();
+        co_return std::nullopt;
+    }
 
-    notice.add(summary.omitted);
+    notice.add(result.omitted);
+    notice.add_if(summary.has_omitted_groups(), store::omission::series_omitted);
     add_notice(request, answer, notice);
     notice.add_fields(body);
-    if (summary.untimed_events > 0) body.number("untimed", summary.untimed_events);
-    body.number("nowMs", present_moment()).number("stepMs", summary.table.step_ms());
+    if (summary.untimed_events() > 0) body.number("untimed", summary.untimed_events());
+    body.number("nowMs", present_moment()).number("stepMs", summary.table().step_ms());
     body.raw("series", "[");
     co_await append_series(answer.body, query, summary);
     answer.body += "]}";
+    co_return answer;
+}
+
+answer_t summarize(exchange& request) {
+    const sample_query query = read_sample_query(request.query);
+    std::int64_t assumed_step_max_ms = std::numeric_limits<std::int64_t>::max();
+    std::optional<net::response> answer;
+    while (!answer)
+        answer = co_await try_summarize(request, query, assumed_step_max_ms);
     co_return answer;
 }
 

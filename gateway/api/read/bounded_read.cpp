@@ -20,7 +20,8 @@ boost::asio::awaitable<ending> bounded_read::poll(timeout_check has_timed_out) {
     co_return why;
 }
 
-boost::asio::awaitable<void> bounded_read::scan() {
+boost::asio::awaitable<void> bounded_read::scan(driver drive) {
+    drive_ = std::move(drive);
     const watchdog::member timer(request_.shard.watchdog, [this](watchdog::clock::time_point) {
         if (request_.http->has_client_left()) read_.source().stop(ending::client_left);
     });
@@ -52,7 +53,7 @@ boost::asio::awaitable<ending> bounded_read::run() {
             read_.source().stop(request_.http->out().why_closed());
         if (const auto why = request_.rights.why_ended()) read_.source().stop(*why);
     });
-    const ending why = co_await read_.source().run();
+    const ending why = co_await drive_(read_.source());
     request_.shard.client_log.ended(client_, why, {read_.source().place()});
     co_return why;
 }

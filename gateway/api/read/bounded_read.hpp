@@ -11,6 +11,7 @@ namespace streamld::api {
 class bounded_read {
 public:
     using timeout_check = std::function<bool(watchdog::clock::time_point now)>;
+    using driver = std::function<boost::asio::awaitable<ending>(subscription&)>;
 
     /// `request` and `output` must outlive the read.
     bounded_read(exchange& request, transport by, opened_read opened, sink& output);
@@ -19,8 +20,9 @@ public:
     /// longer read, or if the store has failed.
     boost::asio::awaitable<ending> poll(timeout_check has_timed_out);
 
-    /// Like poll(), but also throws if the sink has received neither the whole range nor a gap.
-    boost::asio::awaitable<void> scan();
+    /// Like poll(), but `drive` runs the subscription. It also throws if the sink has received
+    /// neither the whole range nor a gap.
+    boost::asio::awaitable<void> scan(driver drive);
 
     /// Streams the response. If the read is incomplete, it aborts the response, so the client can
     /// tell. `gzip` is the sink's writer, or null if the response is not compressed.
@@ -38,6 +40,7 @@ private:
     live_client client_;
     live_read read_;
     timeout_check has_timed_out_;
+    driver drive_ = &subscription::run;
 };
 
 } // namespace streamld::api

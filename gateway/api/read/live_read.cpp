@@ -65,11 +65,6 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
     co_return found;
 }
 
-name_set_ptr granted_streams(const auth::grant_ptr& token, const subscribe_request& request) {
-    if (!token) return nullptr; // Only an open gateway starts a read without one.
-    return narrow_grant(token->patterns(&auth::permissions::subscribe), request.name());
-}
-
 boost::asio::awaitable<pattern_opening> open_pattern(
     shard_services& shard,
     const access& rights,
@@ -113,6 +108,11 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
 }
 
 } // namespace
+
+name_set_ptr granted_streams(const auth::grant_ptr& token, const subscribe_request& request) {
+    if (!token) return nullptr; // Only an open gateway starts a read without one.
+    return narrow_grant(token->patterns(&auth::permissions::subscribe), request.name());
+}
 
 std::optional<read_signal> opened_read::gap() const {
     if (pattern.verdict == store::verdict::resolvable) return stream.gap;

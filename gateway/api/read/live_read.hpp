@@ -23,6 +23,10 @@ struct opened_read {
     }
 };
 
+/// The part of the request's pattern that the token may read. Null stands for all of it.
+[[nodiscard]] name_set_ptr
+granted_streams(const auth::grant_ptr& token, const subscribe_request& request);
+
 /// The read will miss no event that is published after this call. Throws store::error, or problem
 /// if the stream of a range or page does not exist.
 boost::asio::awaitable<opened_read> open_read(

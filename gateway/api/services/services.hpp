@@ -13,6 +13,8 @@
 #include "auth/tickets.hpp"
 #include "base/background_service.hpp"
 #include "base/job_log.hpp"
+#include "buckets/scan_scheduler.hpp"
+#include "buckets/summary_cache.hpp"
 #include "hub/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
@@ -52,6 +54,7 @@ struct shared_services {
     schemas::schema_registry& schema_rules;
     durable::append_queues& appends;
     watched_streams& watched;
+    summary_cache& summaries;
     const mirror::status* mirroring = nullptr; // Null unless the gateway is a mirror.
     std::function<std::string(const metrics_filter&)> metrics_text; // Renders /metrics.
 
@@ -94,6 +97,7 @@ struct shard_services {
     // A second limit, for the reads that writes need and for those of mirrors, which also copy
     // revocations. Neither may wait behind subscribers.
     read_queue writer_reads{shared.service_engine, turn, counters, hub.limits()};
+    scan_scheduler scans;
     pattern_feeds feeds{hub, shared.journal};
     streamld::publisher publisher{
         shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};

@@ -117,6 +117,20 @@ void join_pieces(
     }
 }
 
+/// `entries` also has those that a search for a key has skipped.
+journal_coverage
+coverage_of(const std::vector<store::journal_entry>& entries, const journal_slice& slice) {
+    journal_coverage coverage{.has_losses = slice.is_outdated};
+    for (const store::journal_entry& entry : entries)
+        if (names_events(entry) && entry.position <= slice.scanned.entry)
+            coverage.sources.try_emplace(entry.stream, journal_source{entry.epoch, entry.after});
+    for (const journal_slice::piece& piece : slice.pieces) {
+        coverage.events += piece.page.events.size();
+        coverage.has_losses |= names_events(piece.entry) && piece.judge().has_gap();
+    }
+    return coverage;
+}
+
 } // namespace
 
 store::verdict
@@ -210,12 +224,15 @@ boost::asio::awaitable<journal_slice>
 read_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
     journal_slice slice;
     auto entries = co_await read_entries(log, limits, wanted, slice);
+    const auto all_entries = wanted.is_scan ? entries : std::vector<store::journal_entry>();
     if (!wanted.key.empty())
         co_await skip_to_key(
             log, entries, wanted.key, limits.page_bytes_max, read_deadline(limits)
         );
     auto reads = reads_for(entries, wanted.key, limits);
     co_await read_pieces(log, limits, std::move(entries), std::move(reads), slice);
+    if (wanted.is_scan)
+        slice.coverage = std::make_shared<journal_coverage>(coverage_of(all_entries, slice));
     co_return slice;
 }
 

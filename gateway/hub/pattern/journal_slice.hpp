@@ -2,6 +2,7 @@
 // A stretch of the journal together with the events that it names.
 
 #include "hub/hub_limits.hpp"
+#include "hub/pattern/journal_coverage.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/view.hpp"
 #include "store/common/read_verdict.hpp"
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,6 +47,7 @@ struct journal_slice {
     bool is_outdated = false;
     // Events that read_entries() has received for read_pieces(); see store::journal_tail.
     std::map<std::int64_t, store::event_page> prefetched;
+    std::shared_ptr<const journal_coverage> coverage; // Set for slice_request::is_scan.
 };
 
 using stream_predicate = std::function<bool(std::string_view stream)>;
@@ -58,6 +61,7 @@ struct slice_request {
     const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
     std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
     bool prefetches = false; // Only for a reader that wants whole entries near the head.
+    bool is_scan = false;    // For framing::scanned.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.

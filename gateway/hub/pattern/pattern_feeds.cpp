@@ -47,7 +47,8 @@ public:
         }
         const std::int64_t head =
             from_.place.table_stream || slice_.is_outdated ? store::offset_max : slice_.head;
-        return {slice_.verdict, slice_.scanned, slice_.scanned >= journal_place{head}, block, head};
+        const bool reaches_head = slice_.scanned >= journal_place{head};
+        return {slice_.verdict, slice_.scanned, reaches_head, block, head, slice_.coverage};
     }
 
 private:
@@ -268,7 +269,9 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
     if (is_in_step && !granted && groups_.at(pattern).size() > separate_reads_max)
         wanted.key.clear();
     wanted.through = through;
-    const slice_key key{pattern, wanted.key, position_text(wanted.from), through, wanted.granted};
+    wanted.is_scan = feed->key.format.how == framing::scanned;
+    const slice_key key{
+        pattern, wanted.key, position_text(wanted.from), through, wanted.granted, wanted.is_scan};
     // A running read would not do. The caller may have passed entries that were trimmed since it
     // began, and only a later read has the signal for them.
     auto reading = slices_.join_next(key, read_page(feed, std::move(wanted)));
@@ -279,7 +282,11 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
 boost::asio::awaitable<pattern_feeds::slice_ptr>
 pattern_feeds::read_page(feed_ptr feed, slice_request wanted) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
-    const hub_limits remaining = hub_.queue.limits_for(engine);
+    hub_limits remaining = hub_.queue.limits_for(engine);
+    // A scan never waits for its client, and only a few run at once, so their pages can be large.
+    constexpr std::size_t scan_pages = 8;
+    remaining.page_events_max *= wanted.is_scan ? scan_pages : 1;
+    remaining.page_bytes_max *= wanted.is_scan ? scan_pages : 1;
     auto reading = feed->timer
                        ? read_conflated_slice(*engine, hub_.reads.latest(), remaining, wanted)
                        : read_slice(*engine, remaining, wanted);

@@ -20,6 +20,7 @@ struct feed_page {
     feed_block_ptr block;
     // The journal reports all that the page lacks by this entry. offset_max if that is unknown.
     std::int64_t gaps_through = store::offset_max;
+    std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
 };
 
 /// Its readers own it.
@@ -109,8 +110,8 @@ private:
     class shared_slice;
     using slice_ptr = std::shared_ptr<shared_slice>;
     // The pattern, key, position, last entry and grant. Only a conflated read has a last entry.
-    using slice_key =
-        std::tuple<name_pattern, std::string, std::string, std::int64_t, std::vector<std::string>>;
+    using slice_key = std::
+        tuple<name_pattern, std::string, std::string, std::int64_t, std::vector<std::string>, bool>;
     using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
 
     [[nodiscard]] feed_ptr attach(const feed_key& key);

@@ -50,6 +50,11 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     recheck_staleness();
 }
 
+void pattern_subscription::seek(range_place from, range_place /*stop*/) {
+    may_have_late_gaps_ |= from != range_position();
+    position_.place = {from.first, from.second};
+}
+
 void pattern_subscription::expect_items(const journal_place& before, const journal_place& last) {
     if (!round_ && may_join_feed_ && has_passed_matches()) skip_to(before);
     last_match_ = std::max(last_match_, last);
@@ -124,6 +129,7 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     // would end without that signal, so it always checks.
     may_have_late_gaps_ =
         position_.place < head_ && (has_fixed_end(kind_) || page.gaps_through > page.scanned.entry);
+    if (page.coverage) sink_.read_journal(*page.coverage);
     if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();

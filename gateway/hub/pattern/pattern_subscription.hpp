@@ -40,6 +40,11 @@ public:
         return position_.place >= head_ && !may_have_late_gaps_ && awaited_gaps_.empty();
     }
 
+    [[nodiscard]] range_place range_position() const noexcept override {
+        return {position_.place.entry, position_.place.sequence};
+    }
+
+    void seek(range_place from, range_place stop) override;
     void set_grant(const std::vector<std::string>& patterns) override;
 
     /// For grant_index: the new items that the reader may read are after `before`, up to `last`.

@@ -20,7 +20,16 @@ boost::asio::awaitable<store::stream_bounds> shared_reads::bounds(const std::str
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::page(const page_request& wanted) {
-    return pages_.join_running(wanted, fresh_page(wanted, full_page_));
+    const bool is_log = wanted.mode == read_mode::all && !wanted.includes_kept;
+    return pages_.join_running(
+        wanted, is_log ? sequential_page(wanted) : fresh_page(wanted, full_page_)
+    );
+}
+
+boost::asio::awaitable<page_ptr> shared_reads::sequential_page(page_request wanted) {
+    store::read_request request = store_request(wanted, full_page_);
+    const history_page read = co_await ahead_.read(std::move(request));
+    co_return encode(wanted, read.source->bounds, read.events, read.scanned);
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted, read_size size) {
@@ -41,21 +50,30 @@ boost::asio::awaitable<page_ptr> shared_reads::live_page(page_request wanted) {
 }
 
 page_ptr shared_reads::encode(const page_request& wanted, const store::event_page& read) const {
+    return encode(wanted, read.bounds, read.events, read.scanned);
+}
+
+page_ptr shared_reads::encode(
+    const page_request& wanted,
+    const store::stream_bounds& bounds,
+    std::span<const store::event_view> events,
+    offset_t scanned
+) const {
     auto page = std::make_shared<frame_page>();
-    page->bounds = read.bounds;
-    page->scanned = read.scanned;
-    page->events_read = read.events.size();
-    if (!read.events.empty()) {
-        block_builder builder{wanted.stream, read.bounds.epoch, wanted.format};
+    page->bounds = bounds;
+    page->scanned = scanned;
+    page->events_read = events.size();
+    if (!events.empty()) {
+        block_builder builder{wanted.stream, bounds.epoch, wanted.format};
         const bool is_table = wanted.mode == read_mode::table;
         if (is_table) builder.set_latest_through(wanted.through);
         const view_options* const view = wanted.format.view.get();
         row_numbers rows(limits_.row_bytes_max);
-        filter_batch batch({rows, wanted.stream, is_table}, read.events);
+        filter_batch batch({rows, wanted.stream, is_table}, events);
         event_filter filter;
-        for (std::size_t i = 0; i < read.events.size(); ++i) {
+        for (std::size_t i = 0; i < events.size(); ++i) {
             if (view == nullptr)
-                builder.add(read.events[i]);
+                builder.add(events[i]);
             else if (const auto visible = filter.apply(*view, batch, i))
                 builder.add(*visible);
         }

@@ -3,6 +3,7 @@
 // functions throw store::error. The hub owns it. Single thread.
 
 #include "hub/reads/latest_reads.hpp"
+#include "hub/reads/read_ahead.hpp"
 #include "hub/reads/single_flight.hpp"
 #include "hub/stream/tail_format.hpp"
 
@@ -50,7 +51,12 @@ public:
     boost::asio::awaitable<page_ptr> page(const page_request& wanted);
 
     /// Call this when an epoch has ended, so that page() does not return its events to new readers.
-    void forget_running_pages() noexcept { pages_.forget_all(); }
+    void forget_running_pages() noexcept {
+        pages_.forget_all();
+        ahead_.clear();
+    }
+
+    void expire_read_ahead() noexcept { ahead_.expire(); }
 
     /// The read is not shared.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted, read_size size);
@@ -61,12 +67,20 @@ public:
     [[nodiscard]] latest_reads& latest() noexcept { return latest_; }
 
 private:
+    boost::asio::awaitable<page_ptr> sequential_page(page_request wanted);
     [[nodiscard]] page_ptr encode(const page_request& wanted, const store::event_page& read) const;
+    [[nodiscard]] page_ptr encode(
+        const page_request& wanted,
+        const store::stream_bounds& bounds,
+        std::span<const store::event_view> events,
+        offset_t scanned
+    ) const;
 
     read_queue& queue_;
     const hub_limits& limits_;
     const read_size full_page_{limits_.page_events_max, limits_.page_bytes_max};
     latest_reads latest_{queue_, limits_};
+    read_ahead ahead_{queue_};
     single_flight<std::string, store::stream_bounds> bounds_{queue_.shard_turn(), queue_.jobs()};
     single_flight<page_request, page_ptr> pages_{queue_.shard_turn(), queue_.jobs()};
 };

@@ -87,6 +87,7 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     stream_tail& tail = new_tail ? *new_tail : *tail_;
     const offset_t round_end = round_ ? round_->end() : 0;
     page_request wanted = next_page(tail, cursor_, key_, round_end);
+    wanted.through = std::min(wanted.through, page_end_);
     const page_ptr page = co_await hub_.follower.catch_up(tail, std::move(wanted));
 
     const store::verdict gap = store::judge_read(reader(), page->bounds).gap;

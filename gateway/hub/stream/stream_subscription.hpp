@@ -24,6 +24,13 @@ public:
 
     [[nodiscard]] offset_t position() const noexcept { return cursor_.position(); }
 
+    [[nodiscard]] range_place range_position() const noexcept override { return {position(), 0}; }
+
+    void seek(range_place from, range_place stop) override {
+        cursor_ = cursor(from.first, through());
+        page_end_ = stop.first;
+    }
+
     /// The position that skip_unmatched() would reach.
     [[nodiscard]] offset_t scanned() const noexcept;
 
@@ -62,6 +69,7 @@ private:
     std::string key_;   // If it is not empty, only the events with this key match.
     std::string epoch_; // Empty until the stream exists.
     offset_t start_;
+    offset_t page_end_ = store::offset_max;
     store::omissions reported_;      // At the start of the read.
     std::size_t events_scanned_ = 0; // In the store, whether or not they matched.
 };

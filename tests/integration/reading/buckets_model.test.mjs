@@ -7,9 +7,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { as, operatorFile, tokenLines } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
-import { at, call, publish, readAll } from "../../support/http.mjs";
+import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { generator, seed } from "../../support/random.mjs";
+import { keepCopy } from "../../support/restore.mjs";
+import { scaled } from "../../support/scale.mjs";
 import { parameters } from "../../support/transports.mjs";
+import { until as waitUntil } from "../../support/wait.mjs";
 
 const { between, chance } = generator();
 const pick = (...choices) => choices[between(0, choices.length - 1)];
@@ -48,8 +51,7 @@ function randomEvent(stream) {
   return { stream, key: pick("a1", "a2", "b1", undefined), payload, meanings: { "/v": v[1], "/a~1b/w": w[1], "/t": t[1] } };
 }
 
-async function publishEvents(gateway, stream) {
-  const events = Array.from({ length: between(1, 120) }, () => randomEvent(stream));
+async function publishEvents(gateway, stream, events = Array.from({ length: between(1, 120) }, () => randomEvent(stream))) {
   const { json } = await call(gateway, "POST", at(stream, "/events"), {
     headers: { "content-type": "application/x-ndjson; profile=envelope" },
     body: events.map(({ key, payload }) => JSON.stringify({ key, payload })).join("\n"),
@@ -100,28 +102,35 @@ function bucketOf([startMs, samples]) {
 
 const seriesName = ({ field, labels }) => JSON.stringify([field, labels]);
 
-function compute(events, { field: fields, by, time, since, until, step, steps }) {
+function compute(events, { field: fields, by, time, since, until, step, steps, limit }) {
   const all = events.flatMap((event) => {
     const labels = Object.fromEntries(by.map((name) => [name, (name === "/room" ? event.payload.room : event[name]) ?? null]));
     const values = fields.length > 0 ? fields.map((field) => ({ field, value: event.meanings[field] })) : [{ value: 1 }];
-    return values.filter(({ value }) => value !== undefined).map((one) => ({ ...one, event, labels, ms: timeOf(event, time) }));
+    return values
+      .filter(({ value }) => value !== undefined)
+      .map((one) => ({ ...one, event, labels, group: JSON.stringify(labels), ms: timeOf(event, time) }));
   });
   const untimed = new Set(all.filter(({ ms }) => ms === undefined).map(({ event }) => event)).size || undefined;
-  const samples = all.filter(({ ms }) => ms >= (since ? Date.parse(since) : -Infinity) && ms < (until ? Date.parse(until) : Infinity));
+  const [sinceMs, untilMs] = [since ? Date.parse(since) : -Infinity, until ? Date.parse(until) : Infinity];
+  const inPeriod = all.filter(({ ms }) => ms >= sinceMs && ms < untilMs);
+  const groups = new Set([...new Set(inPeriod.map(({ group }) => group))].slice(0, limit));
+  const samples = inPeriod.filter(({ group }) => groups.has(group));
   samples.sort((a, b) => a.ms - b.ms);
   const stepMs = step ? Number.parseInt(step, 10) : automaticStep(samples, steps);
   const bucketsOf = (group) => groupsOf(group, ({ ms }) => Math.floor(ms / stepMs) * stepMs).map(bucketOf);
   return { untimed, stepMs, series: Object.fromEntries(groupsOf(samples, seriesName).map(([name, group]) => [name, bucketsOf(group)])) };
 }
 
-async function compareRandomRead(gateway, events, trimmed) {
-  const [path, role, readable] = pick(
-    [at("m.a", "/buckets?"), "guest", ["m.a"]],
-    ["/events/buckets?match=m.*&", "guest", grants.guest.subscribe],
-    ["/events/buckets?prefix=m.&", "owner", streams.slice(0, 3)],
-  );
-  const [filter, passes] = chance(0.5) ? pick(...filters) : [{}, () => true];
-  const query = randomQuery(events);
+const subjects = [
+  [at("m.a", "/buckets?"), "guest", ["m.a"]],
+  ["/events/buckets?match=m.*&", "guest", grants.guest.subscribe],
+  ["/events/buckets?match=m.*&", "owner", streams.slice(0, 3)],
+  ["/events/buckets?prefix=m.&", "owner", streams.slice(0, 3)],
+];
+const noFilter = [{}, () => true];
+
+/** Returns the response, after it has compared the buckets with those of the model. */
+async function compareRead(gateway, events, [path, role, readable], [filter, passes], query) {
   const url = path + new URLSearchParams(parameters({ ...query, ...filter }));
   const { status, json, text } = await call(gateway, "GET", url, { headers: as(role) });
   try {
@@ -129,11 +138,18 @@ async function compareRandomRead(gateway, events, trimmed) {
     const series = Object.fromEntries(json.series.map((one) => [seriesName(one), one.buckets]));
     const selected = events.filter((event) => readable.includes(event.stream) && passes(event));
     assert.deepEqual({ untimed: json.untimed, stepMs: json.stepMs, series }, compute(selected, query));
-    if (!readable.some((stream) => trimmed.includes(stream))) assert.equal(json.incomplete, undefined);
-    else if (query.time || !query.since) assert.deepEqual(json.incomplete, ["trimmed"]);
   } catch (error) {
-    assert.fail(`${url} as ${role}, after trims of [${trimmed}]: ${error.message}`);
+    assert.fail(`${url} as ${role}: ${error.message}`);
   }
+  return json;
+}
+
+async function compareRandomRead(gateway, events, trimmed) {
+  const subject = pick(...subjects);
+  const query = randomQuery(events);
+  const { incomplete } = await compareRead(gateway, events, subject, chance(0.5) ? pick(...filters) : noFilter, query);
+  if (!subject[2].some((stream) => trimmed.includes(stream))) assert.equal(incomplete, undefined);
+  else if (query.time || !query.since) assert.deepEqual(incomplete, ["trimmed"]);
 }
 
 test(`buckets equal a plain computation, with STREAMLD_SEED=${seed}`, async (t) => {
@@ -152,3 +168,100 @@ test(`buckets equal a plain computation, with STREAMLD_SEED=${seed}`, async (t) 
     for (let read = 0; read < 60; read += 1) await compareRandomRead(gateway, events, trimmed);
   }
 });
+
+/** A store whose streams change between reads, with the events that it should have. */
+class ChangingStore {
+  events = [];
+  #clockMs = Date.UTC(2026, 0, 1);
+
+  /** `other` is a second gateway, so that the first one learns of a trim only from the store. */
+  constructor(gateway, other) {
+    Object.assign(this, { gateway, other });
+  }
+
+  /** The events are large, so that a few hundred fill a segment of the cache. Some of them come late, or have equal times. */
+  async publish(stream, count) {
+    const events = Array.from({ length: count }, () => {
+      const event = randomEvent(stream);
+      this.#clockMs += pick(0, 0, 1000, 7000);
+      const ms = this.#clockMs - (chance(0.003) ? between(1, 50) * 60_000 : 0);
+      const t = chance(0.01) ? undefined : ms;
+      return { ...event, payload: { ...event.payload, t, pad: "x".repeat(8000) }, meanings: { ...event.meanings, "/t": t } };
+    });
+    this.events.push(...(await publishEvents(this.gateway, stream, events)));
+  }
+
+  async trim(stream, query = "") {
+    const { sequence } = this.events.filter((event) => event.stream === stream)[between(0, 60)];
+    assert.equal((await call(this.other, "DELETE", at(stream, `/events?through=${sequence}${query}`))).status, 200);
+    this.events = this.events.filter((event) => event.stream !== stream || event.sequence > sequence);
+  }
+
+  async delete(stream) {
+    assert.ok((await call(this.other, "DELETE", at(stream))).status < 300);
+    this.events = this.events.filter((event) => event.stream !== stream);
+  }
+}
+
+/** Repeats a few queries with other periods and steps. A field that no event has makes the gateway scan all events again. */
+async function compareRepeatedReads({ gateway, events }, charts) {
+  for (const { subject, filter, ...chart } of charts) {
+    const times = events.map((event) => timeOf(event, chart.time)).filter(Number.isFinite);
+    times.sort((a, b) => a - b);
+    const first = between(0, times.length >> 1);
+    const period = { since: pick(iso(times[first]), undefined), until: pick(iso(times[between(first, times.length - 1)] + 1), undefined, undefined) };
+    const query = { ...chart, ...period, ...pick({}, { steps: pick(2, 20, 2000) }, { step: `${pick(7000, 900_000)}ms` }), limit: pick(200, 200, 2) };
+    const uncached = { ...query, field: [...query.field, `/absent${between(0, 1e9)}`] };
+
+    const cached = await compareRead(gateway, events, subject, filter, query);
+    const url = subject[0] + new URLSearchParams(parameters({ ...uncached, ...filter[0] }));
+    const { json: fresh } = await call(gateway, "GET", url, { headers: as(subject[1]) });
+    assert.deepEqual({ ...cached, nowMs: 0 }, { ...fresh, nowMs: 0 }, url);
+  }
+}
+
+for (const cacheSize of scaled(["16MiB", "1MiB"], ["1MiB"]))
+  test(`cached summaries give the result of a fresh scan, with --cache-size ${cacheSize} and STREAMLD_SEED=${seed}`, async (t) => {
+    const args = ["--tokens", operatorFile(tokenLines(grants), t), "--cache-size", cacheSize];
+    const gateway = await startGateway(t, { args });
+    const other = await startGateway(t, { args, store: gateway.store });
+    gateway.headers = other.headers = as("owner");
+    const store = new ChangingStore(gateway, other);
+    // For each subject, two charts differ only in their filters.
+    const charts = subjects.slice(0, 3).flatMap((subject) => {
+      const chart = { subject, field: ["/v", ...some("/a~1b/w")], by: some("key", "stream", "/room"), time: "/t" };
+      return [
+        { ...chart, filter: noFilter },
+        { ...chart, filter: pick(...filters.slice(1)) },
+        { ...chart, filter: pick(noFilter, ...filters), time: undefined },
+      ];
+    });
+    const publishAll = async (count) => {
+      for (const stream of streams) await store.publish(stream, between(count / 2, count));
+    };
+    for (let round = 0; round < 3; round += 1) await publishAll(200);
+    const changes = [
+      () => publishAll(20),
+      () => store.trim("m.a"),
+      () => store.trim("m.private"),
+      () => store.trim("m.a", "&keep-latest=true"),
+      () => store.delete("m.b"),
+      () => publishAll(200),
+    ];
+    for (const change of [() => {}, ...changes]) {
+      await change();
+      for (let repeat = 0; repeat < scaled(2, 1); repeat += 1) await compareRepeatedReads(store, charts);
+    }
+
+    // After a restore, other events get the same sequence numbers. The test's copy of Postgres lacks the journal.
+    await other.stop();
+    const restorable = charts.filter(({ subject }) => gateway.engine === "sqlite" || subject === subjects[0]);
+    const [restore, kept, { epoch }] = [await keepCopy(gateway), [...store.events], await streamInfo(gateway, "m.a")];
+    await store.publish("m.a", 400);
+    await compareRepeatedReads(store, restorable);
+    await restore();
+    await waitUntil(async () => (await streamInfo(gateway, "m.a")).epoch !== epoch, "a new epoch");
+    store.events = kept;
+    await store.publish("m.a", 400);
+    for (let repeat = 0; repeat < 3; repeat += 1) await compareRepeatedReads(store, restorable);
+  });

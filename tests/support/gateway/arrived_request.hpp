@@ -66,7 +66,9 @@ private:
     api::durable::append_queues appends_;
     schemas::schema_registry schemas_;
     retention::rule_registry rules_;
-    api::shared_services shared_{engine_, group_, who_, rules_, schemas_, appends_, watched_};
+    summary_cache summaries_{0};
+    api::shared_services shared_{
+        engine_, group_, who_, rules_, schemas_, appends_, watched_, summaries_};
     api::shard_services services_{shared_, shard_.loop, {}, {}};
 
 public:

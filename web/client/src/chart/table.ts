@@ -1,4 +1,4 @@
-// The gateway's buckets, continued with live events by the rules of gateway/delivery/bucket_table.cpp.
+// The gateway's buckets, continued with live events by the rules of gateway/buckets/bucket_table.cpp.
 
 import {
   type ChartEvent,

@@ -1,14 +1,11 @@
-#include "delivery/bucket_sink.hpp"
+#include "buckets/sample_extractor.hpp"
 
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "encoding/json_members.hpp"
-#include "hub/pattern/feed_block.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
-
-#include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -73,51 +70,16 @@ void add_label(json_object& labels, std::string_view name, std::string_view json
         labels.raw(name, is_json_scalar(json) ? json : "null");
 }
 
-} // namespace
-
-void bucket_sink::frames(const frame_slice& slice) {
-    for (std::size_t i = slice.from; i < slice.to; ++i)
-        add(slice.block->stream(), slice.block->event(i));
-    yield();
-}
-
-std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
-    for (std::size_t i = from; i < to; ++i) {
-        const feed_item& item = block->items()[i];
-        if (item.kind == item_kind::event) add(item.stream, decode_stored(block->bytes(i, i + 1)));
-        result_.omitted.add(item.omitted);
-    }
-    yield();
-    return to;
-}
-
-void bucket_sink::add(std::string_view stream, const store::event_view& event) {
-    if (event.content_type == store::tombstone_content_type) return;
-    const std::string_view json = json_payload_of(event);
-    const auto time_ms =
-        query_.time_field ? time_ms_of(json, *query_.time_field) : event.created_at_ms();
-    if (time_ms && (*time_ms < query_.since_ms || *time_ms >= query_.until_ms)) return;
-    std::optional<std::size_t> first_series;
-    for (std::size_t i = 0; i < query_.series_per_group(); ++i) {
-        const auto value = query_.fields.empty() ? "1" : value_at_pointer(json, query_.fields[i]);
-        if (!is_json_scalar(value)) continue;
-        if (!time_ms) {
-            ++result_.untimed_events;
-            return;
-        }
-        if (!first_series) first_series = find_group(stream, event.key, json);
-        if (!first_series) return result_.omitted.add_if(true, store::omission::series_omitted);
-        result_.table.add(*first_series + i, {*time_ms, numeric_value_of(value)});
-    }
-}
-
-/// Adds the group if it is new and within the limits.
-std::optional<std::size_t>
-bucket_sink::find_group(std::string_view stream, std::string_view key, std::string_view json) {
-    constexpr std::size_t labels_bytes_max = 4096;
-    labels_.clear();
-    json_object labels(labels_);
-    for (const std::string& name : query_.labels) {
+void write_labels(
+    std::string& out,
+    const std::vector<std::string>& names,
+    std::string_view stream,
+    std::string_view key,
+    std::string_view json
+) {
+    out.clear();
+    json_object labels(out);
+    for (const std::string& name : names) {
         if (name == "stream")
             labels.text(name, stream);
         else if (name != "key")
@@ -128,20 +90,31 @@ bucket_sink::find_group(std::string_view stream, std::string_view key, std::stri
             labels.text(name, key);
     }
     labels.close();
-    auto& groups = result_.groups;
-    if (const auto found = groups.find(labels_); found != groups.end()) return found->second;
-    if (groups.size() == query_.groups_max || labels_.size() > labels_bytes_max)
-        return std::nullopt;
-    return groups.emplace(labels_, groups.size() * query_.series_per_group()).first->second;
 }
 
-/// Cached blocks arrive without any wait, so the sink pauses the read after each one.
-void bucket_sink::yield() {
-    if (std::exchange(pace_->is_yielding, true)) return;
-    boost::asio::post(loop_, [state = pace_] {
-        state->is_yielding = false;
-        if (state->reader != nullptr) state->reader->notify();
-    });
+} // namespace
+
+bool extract_samples(
+    const sample_selection& selection,
+    const time_period& period,
+    std::string_view stream,
+    const store::event_view& event,
+    event_samples& found
+) {
+    if (event.content_type == store::tombstone_content_type) return false;
+    const std::string_view json = json_payload_of(event);
+    found.time_ms =
+        selection.time_field ? time_ms_of(json, *selection.time_field) : event.created_at_ms();
+    if (found.time_ms && !period.contains(*found.time_ms, *found.time_ms)) return false;
+    found.values.clear();
+    if (selection.fields.empty()) found.values.push_back({0, 1});
+    for (std::size_t field = 0; field < selection.fields.size(); ++field) {
+        const std::string_view value = value_at_pointer(json, selection.fields[field]);
+        if (is_json_scalar(value)) found.values.push_back({field, numeric_value_of(value)});
+    }
+    if (found.values.empty()) return false;
+    write_labels(found.labels, selection.labels, stream, event.key, json);
+    return true;
 }
 
 } // namespace streamld

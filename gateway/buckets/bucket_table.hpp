@@ -45,22 +45,41 @@ public:
         : step_ms_(fixed_step_ms.value_or(1)), steps_max_(steps_max),
           is_step_fixed_(fixed_step_ms.has_value()) {}
 
-    void add(std::size_t series_index, const sample& added);
+    /// The samples of `added` can span an interval; see can_add().
+    void add(std::size_t series_index, const bucket& added);
+
+    /// Whether one bucket can hold the samples. An automatic step may widen for that, up to
+    /// `assumed_step_max_ms`.
+    [[nodiscard]] bool
+    can_add(const bucket& added, std::int64_t assumed_step_max_ms) const noexcept;
+
+    /// Changes to the next automatic step. The current step must be one of those.
+    void widen();
 
     /// Possible only with a fixed step.
     [[nodiscard]] bool has_overflowed() const noexcept { return size_ > buckets_max; }
 
     [[nodiscard]] std::int64_t step_ms() const noexcept { return step_ms_; }
 
+    /// Returns an automatic step that divides the step that single samples would lead to. For an
+    /// automatic table, it is less than step_ms() only if add() has widened the table too much.
+    [[nodiscard]] std::int64_t required_step_ms() const noexcept;
+
+    [[nodiscard]] bool is_too_wide() const noexcept {
+        return !is_step_fixed_ && required_step_ms() < step_ms_;
+    }
+
+    [[nodiscard]] std::size_t size() const noexcept { return size_; }
+
     [[nodiscard]] const std::vector<series>& all_series() const noexcept { return series_; }
 
 private:
-    [[nodiscard]] std::int64_t start_of(std::int64_t time_ms) const noexcept;
+    [[nodiscard]] bool spans_too_many(std::int64_t step_ms) const noexcept;
     /// Returns true if the series had no bucket for that time.
     bool merge_into(series& target, const bucket& added);
-    void widen();
 
     std::int64_t step_ms_;
+    std::int64_t assumed_step_ms_ = 0; // The last step that only a wide bucket has required.
     std::int64_t steps_max_;
     bool is_step_fixed_;
     std::vector<series> series_;

@@ -1,0 +1,100 @@
+#include "buckets/bucket_sink.hpp"
+
+#include "hub/pattern/feed_block.hpp"
+
+#include <algorithm>
+#include <limits>
+
+namespace streamld {
+
+namespace {
+
+constexpr std::size_t segment_groups_max = 1024;
+constexpr std::size_t small_event_bytes = 256;
+constexpr std::int64_t any_step_ms = std::numeric_limits<std::int64_t>::max();
+
+/// A segment keeps a few more buckets than its first read needs, so that it suits wider screens and
+/// shorter periods too.
+void limit_buckets(bucket_table& table, std::int64_t step_max_ms) {
+    constexpr std::size_t buckets_wanted = 64;
+    while (table.size() > std::max(buckets_wanted, 2 * table.all_series().size()) &&
+           table.step_ms() < step_max_ms && !table.has_overflowed())
+        table.widen();
+}
+
+} // namespace
+
+bucket_summary bucket_sink::empty_segment() const {
+    return {bucket_table(1, 0), {}, selection_.series_per_group(), segment_groups_max};
+}
+
+void bucket_sink::begin_segment(bool records) {
+    work_ = 0;
+    has_wanted_samples_ = false;
+    sources_.clear();
+    recorded_.reset();
+    if (records) recorded_ = empty_segment();
+}
+
+void bucket_sink::accept_page(range_place stop) noexcept {
+    stop_ = stop;
+    is_ready_ = true;
+    result_step_ms_ = result_.summary.table().required_step_ms();
+}
+
+void bucket_sink::frames(const frame_slice& slice) {
+    // A reader of a mirror's copy can continue in a new epoch.
+    if (slice.block->epoch() != epoch_) recorded_.reset();
+    for (std::size_t i = slice.from; i < slice.to && slice.block->sequence(i) <= stop_.first; ++i)
+        add(slice.block->stream(), slice.block->event(i));
+}
+
+void bucket_sink::read_journal(const journal_coverage& page) {
+    is_ready_ = false;
+    work_ += static_cast<std::int64_t>(page.events);
+    if (page.has_losses) recorded_.reset();
+    if (recorded_) sources_.insert(page.sources.begin(), page.sources.end());
+}
+
+std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
+    for (std::size_t i = from; i < to; ++i) {
+        const feed_item& item = block->items()[i];
+        if (range_place(item.place.entry, item.place.sequence) > stop_) break;
+        if (item.kind == item_kind::event) add(item.stream, decode_stored(block->bytes(i, i + 1)));
+        result_.omitted.add(item.omitted);
+    }
+    return to;
+}
+
+void bucket_sink::add(std::string_view stream, const store::event_view& event) {
+    work_ += static_cast<std::int64_t>(event.payload.size() / small_event_bytes);
+    const time_period& period = recorded_ ? recorded_->period() : result_.summary.period();
+    if (!extract_samples(selection_, period, stream, event, samples_)) return;
+    has_wanted_samples_ |= result_.summary.add(samples_);
+    if (!recorded_) return;
+    recorded_->add(samples_);
+    limit_buckets(recorded_->table(), has_wanted_samples_ ? result_step_ms_ : any_step_ms);
+}
+
+std::optional<segment_summary> bucket_sink::finish_segment(range_place from, range_place to) {
+    if (!recorded_) return std::nullopt;
+    segment_summary segment = recorded_->to_segment(from, to);
+    segment.sources = std::move(sources_);
+    return segment;
+}
+
+std::optional<segment_summary> bucket_sink::coarsen(const segment_summary& segment) const {
+    const std::int64_t step_max_ms = result_.summary.table().required_step_ms();
+    if (!segment.has_rows || segment.step_ms >= step_max_ms) return std::nullopt;
+    bucket_summary wider = empty_segment();
+    while (wider.table().step_ms() < segment.step_ms)
+        wider.table().widen();
+    wider.merge(segment, segment.step_ms);
+    limit_buckets(wider.table(), step_max_ms);
+    if (wider.table().size() == segment.rows.size()) return std::nullopt;
+    segment_summary smaller = wider.to_segment(segment.from, segment.to);
+    smaller.sources = segment.sources;
+    return smaller;
+}
+
+} // namespace streamld

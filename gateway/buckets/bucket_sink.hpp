@@ -1,0 +1,81 @@
+#pragma once
+// Takes the events of a range in framing::scanned, one page at a time, and adds their samples to
+// the result. It can also record them as a segment for the cache. bucket_reader drives it. Single
+// thread.
+
+#include "buckets/bucket_summary.hpp"
+#include "store/common/read_verdict.hpp"
+
+#include <optional>
+#include <string>
+
+namespace streamld {
+
+struct bucket_result {
+    bucket_summary summary;
+    store::omissions omitted = {};
+    std::optional<read_signal> gap = {};
+};
+
+class bucket_sink final : public sink {
+public:
+    /// `selection` and `result` must outlive the sink. `epoch` is that of a stream's events.
+    bucket_sink(const sample_selection& selection, bucket_result& result, std::string epoch)
+        : selection_(selection), result_(result), epoch_(std::move(epoch)) {}
+
+    /// The following pages belong to a new segment.
+    void begin_segment(bool records);
+
+    /// Makes the sink ready for one page. It ignores the events after `stop`.
+    void accept_page(range_place stop) noexcept;
+
+    /// Measures the work for the segment so far in small events, without the places it has passed.
+    [[nodiscard]] std::int64_t segment_work() const noexcept { return work_; }
+
+    /// Returns nothing if the segment was not recorded, or if it may lack events.
+    [[nodiscard]] std::optional<segment_summary> finish_segment(range_place from, range_place to);
+
+    /// Returns the segment with the widest buckets that still suit the result, if those are fewer.
+    [[nodiscard]] std::optional<segment_summary> coarsen(const segment_summary& segment) const;
+
+    [[nodiscard]] bool is_ready() const noexcept override { return is_ready_; }
+
+    [[nodiscard]] bool wants_more() const noexcept override {
+        return !result_.summary.table().has_overflowed();
+    }
+
+    void frames(const frame_slice& slice) override;
+    std::size_t items(
+        const std::shared_ptr<const feed_block>& block, std::size_t from, std::size_t to
+    ) override;
+
+    void moved(offset_t /*scanned*/) override { is_ready_ = false; }
+
+    void read_journal(const journal_coverage& page) override;
+
+    void signal(const read_signal& signal) override {
+        if (signal.kind == signal_kind::gap) result_.gap = signal;
+    }
+
+    void late_gap(const read_signal& /*gap*/) override {
+        result_.omitted.add_if(true, store::omission::trimmed);
+    }
+
+private:
+    [[nodiscard]] bucket_summary empty_segment() const;
+    void add(std::string_view stream, const store::event_view& event);
+
+    const sample_selection& selection_;
+    bucket_result& result_;
+    const std::string epoch_;
+    event_samples samples_; // A buffer.
+    range_place stop_;
+    bool is_ready_ = false;
+    std::int64_t work_ = 0;
+    std::optional<bucket_summary> recorded_;
+    journal_sources sources_;
+    std::int64_t result_step_ms_ = 1; // As of the page's start.
+    bool has_wanted_samples_ = false; // The segment has samples in the result's period.
+};
+
+} // namespace streamld

@@ -1,0 +1,61 @@
+#pragma once
+// Speeds up sequential reads of history. If a reader asks for its next page at once, the shard
+// reads several pages in one call, and starts the next call before they are used up. Those pages
+// belong to the shard, which reads ahead for only a few readers, and drops the pages of one that
+// pauses. A slow reader therefore holds no more than its own page. The hub owns it. Single thread.
+
+#include "hub/reads/read_queue.hpp"
+
+#include <list>
+#include <memory>
+#include <span>
+
+namespace streamld {
+
+/// A part of a store::event_page that is a complete page itself.
+struct history_page {
+    std::shared_ptr<const store::event_page> source; // Has the bounds, and owns the events.
+    std::span<const store::event_view> events;
+    store::offset_t scanned = 0;
+};
+
+class read_ahead {
+public:
+    explicit read_ahead(read_queue& queue) noexcept : queue_(queue) {}
+
+    /// The request must have no offsets, and must not include kept events. The store may have been
+    /// read shortly before the call. Throws store::error.
+    boost::asio::awaitable<history_page> read(store::read_request request);
+
+    /// Drops the pages of the readers that have paused.
+    void expire() noexcept;
+
+    /// Drops all pages. Call this when an epoch has ended.
+    void clear() noexcept;
+
+private:
+    struct fetch;
+
+    /// A reader that may continue.
+    struct scan {
+        std::string stream;
+        std::string key;
+        history_page unread; // Its events follow `position`.
+        store::offset_t position = 0;
+        std::chrono::steady_clock::time_point served_at = {};
+        std::size_t pages = 1; // In the last call.
+        std::shared_ptr<fetch> next = {};
+        std::shared_ptr<void> permit = {}; // Set while it reads ahead.
+    };
+
+    boost::asio::awaitable<void> refill(scan& reader, store::read_request request);
+    void start_fetch(scan& reader, store::read_request request);
+    boost::asio::awaitable<void> run_fetch(std::shared_ptr<fetch> job, store::read_request request);
+
+    read_queue& queue_;
+    std::list<scan> scans_; // In the order of their last pages.
+    std::uint64_t generation_ = 0;
+    const std::shared_ptr<int> permits_ = std::make_shared<int>(); // Each permit has a copy.
+};
+
+} // namespace streamld

@@ -1,0 +1,182 @@
+// ./dev bench charts: a week's buckets beside Prometheus, and a month's chart for a crowd behind nginx.
+// docs/development/benchmarks.md has the method.
+
+import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish, publishBatch } from "../support/http.mjs";
+import { run } from "../support/process.mjs";
+import { shippedNginx, startServer } from "../support/proxies.mjs";
+import { generator } from "../support/random.mjs";
+import { withSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
+import { withPostgres } from "./postgres.mjs";
+import { spread } from "./rounds.mjs";
+
+const daySeconds = 86_400;
+const endSeconds = Math.floor(Date.now() / 3_600_000) * 3600 - 4 * 3600; // Prometheus keeps newer samples in memory.
+const screenWidths = [340, 375, 412, 760, 1200, 1400, 1880];
+const iso = (seconds) => new Date(seconds * 1000).toISOString();
+
+/** One sample per second, in batches. */
+function* batchesOf(days) {
+  const { between } = generator();
+  for (let t = endSeconds - days * daySeconds; t < endSeconds; t += 4800)
+    yield Array.from({ length: 4800 }, (_, i) => ({ t: t + i, host: "web-1", load: between(0, 9999) / 100 }));
+}
+
+async function withCleanup(use) {
+  const cleanups = [];
+  try {
+    return await use({ after: (cleanup) => cleanups.unshift(cleanup) });
+  } finally {
+    for (const cleanup of cleanups) await cleanup();
+  }
+}
+
+async function milliseconds(work) {
+  const began = performance.now();
+  await work();
+  return performance.now() - began;
+}
+
+async function restart(gateway) {
+  await gateway.stop();
+  await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
+}
+
+/** Requests buckets as the chart element does, and checks that they have every sample. */
+async function loadChart(server, stream, sinceSeconds, steps) {
+  const query = `field=/load&time=/t&since=${iso(sinceSeconds)}&until=${iso(endSeconds)}&steps=${steps}&limit=50`;
+  const response = await fetch(`${server.base}/streams/${stream}/buckets?${query}`);
+  assert.equal(response.status, 200);
+  const [{ buckets }] = (await response.json()).series;
+  assert.equal(
+    buckets.reduce((sum, { count }) => sum + count, 0),
+    endSeconds - sinceSeconds,
+  );
+}
+
+async function download(gateway, stream) {
+  const { code } = await run("curl", ["-fsSo", "/dev/null", "-H", "Accept: application/x-ndjson", `${gateway.base}/streams/${stream}/events`]);
+  assert.equal(code, 0);
+}
+
+/** Returns a function that reads the minimum, maximum and mean for the same buckets. */
+async function startPrometheus(owner, days) {
+  const prometheus = await startServer(owner, {}, async (server) => {
+    const lines = [...batchesOf(days)].flat().map(({ t, load }) => `load ${load} ${t}\n`);
+    const samples = server.write("samples", `${lines.join("")}# EOF\n`);
+    const storage = `${server.folder}/tsdb`;
+    const created = await run("promtool", ["tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=500h", samples, storage]);
+    assert.equal(created.code, 0, created.stderr);
+    const address = `--web.listen-address=127.0.0.1:${server.port}`;
+    return server.run("prometheus", `--config.file=${server.write("prometheus.yml", "")}`, `--storage.tsdb.path=${storage}`, address);
+  });
+  await until(async () => (await call(prometheus, "GET", "/-/ready")).status === 200, "a ready Prometheus");
+  const range = `start=${endSeconds - days * daySeconds}&end=${endSeconds}&step=1800`;
+  return async () => {
+    for (const statistic of ["min", "max", "avg"]) {
+      const { json } = await call(prometheus, "GET", `/api/v1/query_range?query=${statistic}_over_time(load[30m])&${range}`);
+      assert.ok(json.data.result[0].values.length >= days * 48);
+    }
+  };
+}
+
+async function compareWithPrometheus(gateway, askPrometheus, days) {
+  const since = endSeconds - days * daySeconds;
+  await restart(gateway);
+  const first = await milliseconds(() => loadChart(gateway, "week", since, 1000));
+  await publish(gateway, "week", { t: endSeconds, load: 1 });
+  const again = await milliseconds(() => loadChart(gateway, "week", since + 77, 1000));
+  const prometheus = await milliseconds(askPrometheus);
+  return {
+    "First read of a week, ms": first,
+    "A later read, ms": again,
+    "Prometheus, ms": prometheus,
+    "First read / Prometheus": first / prometheus,
+    "Later read / Prometheus": again / prometheus,
+    "The week as NDJSON, ms": await milliseconds(() => download(gateway, "week")),
+  };
+}
+
+/** Returns the times from publish to delivery on another stream, until `work` has finished. */
+const deliveryTimesDuring = (gateway, work) =>
+  withSse(gateway, "/streams/live/events", { keepText: false }, async (live) => {
+    const times = [];
+    const finished = work().then(() => true);
+    do times.push(await milliseconds(() => Promise.all([publish(gateway, "live", 1), live.message()])));
+    while (!(await Promise.race([finished, pause(20)])));
+    return times;
+  });
+
+const percentile = (values, share) => values.toSorted((a, b) => a - b)[Math.ceil(values.length * share) - 1];
+
+async function serveCrowd(gateway, proxy, serverSeconds, { days, viewers, seconds }) {
+  const cpuSeconds = async () => (await gateway.cpuSeconds()) + serverSeconds();
+  const since = endSeconds - days * daySeconds;
+  async function cpuSecondsOf(work) {
+    await restart(gateway);
+    const before = await cpuSeconds();
+    await work();
+    return (await cpuSeconds()) - before;
+  }
+  const firstScan = await cpuSecondsOf(() => loadChart(proxy, "month", since, 1200));
+  const waits = [];
+  async function view(viewer) {
+    const arrival = (viewer * seconds) / viewers;
+    await pause(arrival * 1000);
+    const steps = screenWidths[viewer % screenWidths.length];
+    const load = async () => {
+      assert.equal((await call(proxy, "GET", "/streams/month/events?last=100&limit=100", { fresh: true })).status, 200);
+      await loadChart(proxy, "month", since + Math.floor(arrival), steps);
+    };
+    waits.push(await milliseconds(load));
+  }
+  let deliveries;
+  const crowd = await cpuSecondsOf(async () => {
+    deliveries = await deliveryTimesDuring(gateway, () => Promise.all(Array.from({ length: viewers }, (_, viewer) => view(viewer))));
+  });
+  return {
+    "First scan of a month, processor seconds": firstScan,
+    [`${viewers} viewers, in first scans`]: crowd / firstScan,
+    "A viewer's median wait, ms": percentile(waits, 0.5),
+    "The longest wait, ms": Math.max(...waits),
+    "Delivery on another stream, 99th percentile, ms": percentile(deliveries, 0.99),
+  };
+}
+
+async function measureEngine(store, serverSeconds, askPrometheus, { rounds, weekDays, crowd }) {
+  return withCleanup(async (owner) => {
+    const gateway = await new Gateway({ store }).start();
+    owner.after(() => gateway.discard());
+    for (const batch of batchesOf(weekDays)) await publishBatch(gateway, "week", batch);
+    for (const batch of batchesOf(crowd.days)) await publishBatch(gateway, "month", batch);
+    const proxy = await shippedNginx(owner, [gateway]);
+    const results = [];
+    for (let round = 0; round < rounds; round += 1) {
+      const week = await compareWithPrometheus(gateway, askPrometheus, weekDays);
+      results.push({ ...week, ...(await serveCrowd(gateway, proxy, serverSeconds, crowd)) });
+    }
+    return results;
+  });
+}
+
+function cellOf(results, name) {
+  const { median, min, max } = spread(results.map((round) => round[name]));
+  const [middle, low, high] = [median, min, max].map((value) => Number(value.toPrecision(2)).toLocaleString("en-US"));
+  return `${middle} (${low}–${high})`;
+}
+
+/** Returns a table in Markdown. It throws if a viewer gets no chart, or a wrong one. */
+export function measureCharts(rounds, isQuick) {
+  const crowd = isQuick ? { days: 1, viewers: 50, seconds: 2 } : { days: 30, viewers: 1000, seconds: 60 };
+  const plan = { rounds, weekDays: isQuick ? 1 : 7, crowd };
+  return withCleanup(async (owner) => {
+    const askPrometheus = await startPrometheus(owner, plan.weekDays);
+    const sqlite = await measureEngine(undefined, () => 0, askPrometheus, plan);
+    const postgres = await withPostgres((url, { cpuSeconds }) => measureEngine(url, cpuSeconds, askPrometheus, plan));
+    const rows = Object.keys(sqlite[0]).map((name) => `| ${name} | ${cellOf(sqlite, name)} | ${cellOf(postgres, name)} |`);
+    return ["| Measurement | SQLite | Postgres |", "|---|--:|--:|", ...rows].join("\n");
+  });
+}
