@@ -227,13 +227,19 @@ for (const cacheSize of scaled(["16MiB", "1MiB"], ["1MiB"]))
     const other = await startGateway(t, { args, store: gateway.store });
     gateway.headers = other.headers = as("owner");
     const store = new ChangingStore(gateway, other);
-    // For each subject, two charts differ only in their filters.
+    // Some charts differ only in their tokens, and some only in their filters.
+    const common = { field: ["/v"], by: ["stream"], time: "/t" };
     const charts = subjects.slice(0, 3).flatMap((subject) => {
-      const chart = { subject, field: ["/v", ...some("/a~1b/w")], by: some("key", "stream", "/room"), time: "/t" };
+      const chart = {
+        subject,
+        field: ["/v", ...some("/a~1b/w")],
+        by: some("key", "stream", "/room"),
+        time: subject === subjects[2] ? "/t" : undefined,
+      };
       return [
-        { ...chart, filter: noFilter },
-        { ...chart, filter: pick(...filters.slice(1)) },
-        { ...chart, filter: pick(noFilter, ...filters), time: undefined },
+        { ...common, subject, filter: noFilter },
+        { ...common, subject, filter: pick(...filters.slice(1)) },
+        { ...chart, filter: pick(noFilter, ...filters) },
       ];
     });
     const publishAll = async (count) => {
