@@ -37,8 +37,8 @@ std::string remedy_for(const store::diagnosis& cause) {
         return "find it in `pg_prepared_xacts`, and run `COMMIT PREPARED` or `ROLLBACK PREPARED`";
     if (!cause.blocker.empty())
         return "let that transaction finish, or end its session with `pg_terminate_backend`";
-    for (const auto& [words, remedy] : specific_remedies)
-        if (failure.detail().find(words) != std::string::npos) return remedy;
+    for (const auto& [phrase, remedy] : specific_remedies)
+        if (failure.detail().find(phrase) != std::string::npos) return remedy;
     switch (failure.which()) {
     case store::errc::full:
         return "free disk space, and set retention rules";

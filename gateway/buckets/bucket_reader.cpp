@@ -56,7 +56,7 @@ bucket_reader::bucket_reader(
     bucket_result& result
 )
     : shard_(shard), range_(std::move(range)), assumed_step_max_ms_(assumed_step_max_ms),
-      result_(result), sink_(selection, result, range_.epoch),
+      result_(result), sink_(selection, result, range_.epoch, shard.cache.segment_bytes_max()),
       cached_(
           shard.cache,
           cache_key_of(range_, selection),

@@ -13,16 +13,17 @@ constexpr std::size_t segment_groups_max = 1024;
 constexpr std::size_t small_event_bytes = 256;
 constexpr std::int64_t any_step_ms = std::numeric_limits<std::int64_t>::max();
 
+} // namespace
+
 /// A segment keeps a few more buckets than its first read needs, so that it suits wider screens and
 /// shorter periods too.
-void limit_buckets(bucket_table& table, std::int64_t step_max_ms) {
+void bucket_sink::limit_buckets(bucket_table& table, std::int64_t step_max_ms) const {
     constexpr std::size_t buckets_wanted = 64;
+    // Samples on both sides of 1970 never share a bucket, so a series can always need two.
     while (table.size() > std::max(buckets_wanted, 2 * table.all_series().size()) &&
-           table.step_ms() < step_max_ms && !table.has_overflowed())
+           (table.step_ms() < step_max_ms || table.size() > rows_max_) && !table.has_overflowed())
         table.widen();
 }
-
-} // namespace
 
 bucket_summary bucket_sink::empty_segment() const {
     return {bucket_table(1, 0), {}, selection_.series_per_group(), segment_groups_max};
@@ -39,7 +40,7 @@ void bucket_sink::begin_segment(bool records) {
 void bucket_sink::accept_page(range_place stop) noexcept {
     stop_ = stop;
     is_ready_ = true;
-    result_step_ms_ = result_.summary.table().required_step_ms();
+    result_step_ms_ = result_.summary.table().input_step_ms();
 }
 
 void bucket_sink::frames(const frame_slice& slice) {
@@ -84,7 +85,7 @@ std::optional<segment_summary> bucket_sink::finish_segment(range_place from, ran
 }
 
 std::optional<segment_summary> bucket_sink::coarsen(const segment_summary& segment) const {
-    const std::int64_t step_max_ms = result_.summary.table().required_step_ms();
+    const std::int64_t step_max_ms = result_.summary.table().input_step_ms();
     if (!segment.has_rows || segment.step_ms >= step_max_ms) return std::nullopt;
     bucket_summary wider = empty_segment();
     while (wider.table().step_ms() < segment.step_ms)

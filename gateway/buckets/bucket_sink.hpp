@@ -20,8 +20,14 @@ struct bucket_result {
 class bucket_sink final : public sink {
 public:
     /// `selection` and `result` must outlive the sink. `epoch` is that of a stream's events.
-    bucket_sink(const sample_selection& selection, bucket_result& result, std::string epoch)
-        : selection_(selection), result_(result), epoch_(std::move(epoch)) {}
+    bucket_sink(
+        const sample_selection& selection,
+        bucket_result& result,
+        std::string epoch,
+        std::size_t segment_bytes_max
+    )
+        : selection_(selection), result_(result), epoch_(std::move(epoch)),
+          rows_max_(segment_bytes_max * 3 / 4 / sizeof(segment_summary::row)) {}
 
     /// The following pages belong to a new segment.
     void begin_segment(bool records);
@@ -63,12 +69,14 @@ public:
 
 private:
     [[nodiscard]] bucket_summary empty_segment() const;
+    void limit_buckets(bucket_table& table, std::int64_t step_max_ms) const;
     void add(std::string_view stream, const store::event_view& event);
 
     const sample_selection& selection_;
     bucket_result& result_;
     const std::string epoch_;
-    event_samples samples_; // A buffer.
+    const std::size_t rows_max_; // This leaves room for the labels.
+    event_samples samples_;      // A buffer.
     range_place stop_;
     bool is_ready_ = false;
     std::int64_t work_ = 0;

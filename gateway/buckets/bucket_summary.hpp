@@ -27,8 +27,8 @@ struct segment_summary {
     std::int64_t untimed_events = 0;
     std::int64_t earliest_ms = 0;
     std::int64_t latest_ms = 0;
-    bool has_rows =
-        true; // False if they were too many. It then only shows when to skip the events.
+    // False if there were too many labels. The summary then only shows when to skip the events.
+    bool has_rows = true;
     std::int64_t step_ms = 1;
     std::vector<std::string> groups = {}; // Their labels, in the order of their first events.
     std::vector<row> rows = {};
@@ -50,7 +50,7 @@ public:
     bool add(const event_samples& event);
 
     /// Changes nothing unless the result is `merged`. An automatic step can become wider than the
-    /// samples require, up to `assumed_step_max_ms`; see bucket_table::required_step_ms().
+    /// samples require, up to `assumed_step_max_ms`; see bucket_table::is_too_wide().
     merge_result merge(const segment_summary& segment, std::int64_t assumed_step_max_ms);
 
     /// Returns all buckets as a segment. The period must be unlimited.

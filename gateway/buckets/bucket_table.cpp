@@ -56,7 +56,7 @@ void bucket_table::add(std::size_t series_index, const bucket& added) {
         assumed_step_ms_ = step_ms_;
     }
     if (!merge_into(series_[series_index], added) || is_step_fixed_) return;
-    while (has_overflowed() || spans_too_many(step_ms_))
+    while (has_overflowed() || steps_spanned(step_ms_) > steps_max_)
         widen();
 }
 
@@ -68,16 +68,27 @@ bool bucket_table::can_add(const bucket& added, std::int64_t assumed_step_max_ms
     return true;
 }
 
-std::int64_t bucket_table::required_step_ms() const noexcept {
-    if (!is_step_fixed_ && step_ms_ > assumed_step_ms_) return step_ms_;
-    std::int64_t step_ms = 1;
-    while (is_step_fixed_ ? step_ms_ % wider_step_ms(step_ms) == 0 : spans_too_many(step_ms))
+std::int64_t bucket_table::input_step_ms() const noexcept {
+    const auto suffices = [this](std::int64_t step_ms) {
+        if (is_step_fixed_) return step_ms_ % step_ms == 0;
+        const auto buckets = series_.size() * static_cast<std::size_t>(steps_spanned(step_ms));
+        return step_ms < step_ms_ && buckets > buckets_max;
+    };
+    std::int64_t step_ms = is_step_fixed_ ? 1 : spanned_step_ms();
+    while (suffices(wider_step_ms(step_ms)))
         step_ms = wider_step_ms(step_ms);
     return step_ms;
 }
 
-bool bucket_table::spans_too_many(std::int64_t step_ms) const noexcept {
-    return (latest_ms_ - start_of(earliest_ms_, step_ms)) / step_ms >= steps_max_;
+std::int64_t bucket_table::steps_spanned(std::int64_t step_ms) const noexcept {
+    return size_ == 0 ? 0 : (latest_ms_ - start_of(earliest_ms_, step_ms)) / step_ms + 1;
+}
+
+std::int64_t bucket_table::spanned_step_ms() const noexcept {
+    std::int64_t step_ms = 1;
+    while (steps_spanned(step_ms) > steps_max_)
+        step_ms = wider_step_ms(step_ms);
+    return step_ms;
 }
 
 bool bucket_table::merge_into(series& target, const bucket& added) {

@@ -61,20 +61,23 @@ public:
 
     [[nodiscard]] std::int64_t step_ms() const noexcept { return step_ms_; }
 
-    /// Returns an automatic step that divides the step that single samples would lead to. For an
-    /// automatic table, it is less than step_ms() only if add() has widened the table too much.
-    [[nodiscard]] std::int64_t required_step_ms() const noexcept;
-
+    /// True if add() may have made the step wider than single samples would have.
     [[nodiscard]] bool is_too_wide() const noexcept {
-        return !is_step_fixed_ && required_step_ms() < step_ms_;
+        return step_ms_ == assumed_step_ms_ && spanned_step_ms() < step_ms_;
     }
+
+    /// Returns the widest automatic step at which buckets would lead to the table's correct step.
+    /// If buckets_max has caused that step, only narrower buckets can prove it.
+    [[nodiscard]] std::int64_t input_step_ms() const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
     [[nodiscard]] const std::vector<series>& all_series() const noexcept { return series_; }
 
 private:
-    [[nodiscard]] bool spans_too_many(std::int64_t step_ms) const noexcept;
+    [[nodiscard]] std::int64_t steps_spanned(std::int64_t step_ms) const noexcept;
+    /// The smallest automatic step that `steps_max` allows.
+    [[nodiscard]] std::int64_t spanned_step_ms() const noexcept;
     /// Returns true if the series had no bucket for that time.
     bool merge_into(series& target, const bucket& added);
 

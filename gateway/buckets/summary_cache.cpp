@@ -112,7 +112,8 @@ void summary_cache::session::store(const segment_ptr& segment, const segment_ptr
     auto& segments = chain_->second.segments;
     if (const auto known = segments.find(segment->from); known != segments.end()) {
         const segment_ptr& old = known->second->segment;
-        if (old != replaced && (replaced || old->step_ms <= segment->step_ms)) return;
+        const bool is_finer = segment->has_rows && segment->step_ms < old->step_ms;
+        if (replaced ? old != replaced : !is_finer) return;
         cache_.erase(known->second);
     }
     std::list<entry>& entries = cache_.entries_;

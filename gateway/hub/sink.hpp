@@ -4,7 +4,7 @@
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
-#include "hub/pattern/journal_coverage.hpp"
+#include "hub/journal_coverage.hpp"
 #include "hub/signal.hpp"
 #include "metrics/probes.hpp"
 

@@ -30,8 +30,7 @@ public:
     /// Adds a stream to `retries` if its action was skipped or refused, or has failed.
     batch_writer(
         boost::asio::io_context& loop,
-        store::retention_store& store,
-        store::incident_list& incidents,
+        store::engine& engine,
         fanout& readers,
         rule_registry& registry,
         agenda& retries

@@ -63,7 +63,7 @@ keeper::keeper(
       store_(store::retention_store_of(engine)), incidents_(store::health_of(engine)->incidents()),
       protected_stream_(std::move(protected_stream)), registry_(registry), leases_(leases),
       lookout_(engine, registry, leases, due_), survey_(store_), leadership_(store_),
-      writer_(loop, store_, incidents_, readers, registry, retries_) {}
+      writer_(loop, engine, readers, registry, retries_) {}
 
 void keeper::start() {
     periodic_task::start();

@@ -107,8 +107,8 @@ boost::asio::awaitable<opened_read> open_period(exchange& request, const sample_
         range.start = {store::start_kind::oldest};
         if (range.pattern) range.pattern->after.emplace();
     } else if (range.start.kind == store::start_kind::moment) {
-        range.start.value =
-            std::max<std::int64_t>(query.period.since_ms, 0); // An age was parsed twice.
+        // An age was parsed twice.
+        range.start.value = std::max<std::int64_t>(query.period.since_ms, 0);
     }
     // The journal has no index of times, so only the range of a stream can end early.
     if (!query.time_field && !range.pattern && query.period.until_ms < present_moment()) {
@@ -204,35 +204,22 @@ bucket_range range_of(const opened_read& opened, const access& rights) {
     return range;
 }
 
-boost::asio::awaitable<void> scan_range(
-    exchange& request,
-    opened_read opened,
-    const sample_query& query,
-    scan_scheduler::ticket& turn,
-    std::int64_t assumed_step_max_ms,
-    bucket_result& result
-) {
-    shard_services& shard = request.shard;
-    bucket_reader reader(
-        {shard.hub, shard.watchdog, request.shared.summaries, turn},
-        range_of(opened, request.rights),
-        query,
-        assumed_step_max_ms,
-        result
-    );
+boost::asio::awaitable<void>
+scan_range(exchange& request, opened_read opened, bucket_reader& reader) {
     bounded_read read(request, transport::ndjson, std::move(opened), reader.output());
     bounded_read::driver drive = [&reader](subscription& source) { return reader.run(source); };
     co_await read.scan(std::move(drive));
-    if (!result.gap && result.summary.table().has_overflowed())
-        throw problem(
-            kind::invalid_parameter,
-            "the result would have more than " + std::to_string(bucket_table::buckets_max) +
-                " buckets; use a longer `step` or a shorter period, or omit `step`"
-        );
+}
+
+problem too_many_buckets() {
+    return {
+        kind::invalid_parameter,
+        "the result would have more than " + std::to_string(bucket_table::buckets_max) +
+            " buckets; use a longer `step` or a shorter period, or omit `step`"};
 }
 
 /// Returns nothing if cached summaries have made an automatic step wider than the samples require.
-/// It then lowers `assumed_step_max_ms` to the required step.
+/// It then lowers `assumed_step_max_ms` for the next attempt.
 answer_t
 try_summarize(exchange& request, const sample_query& query, std::int64_t& assumed_step_max_ms) {
     bucket_result result{
@@ -251,11 +238,18 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
     add_continuation(body, opened);
     read_notice notice = opened.notice();
 
-    scan_scheduler::ticket turn(request.shard.scans); // Also for writing the response.
-    co_await scan_range(request, std::move(opened), query, turn, assumed_step_max_ms, result);
+    shard_services& shard = request.shard;
+    scan_scheduler::ticket turn(shard.scans); // Also for writing the response.
+    const bucket_reader::services services{
+        shard.hub, shard.watchdog, request.shared.summaries, turn};
+    bucket_reader reader(
+        services, range_of(opened, request.rights), query, assumed_step_max_ms, result
+    );
+    co_await scan_range(request, std::move(opened), reader);
     if (result.gap) co_return gap_response(*result.gap, false);
+    if (summary.table().has_overflowed()) throw too_many_buckets();
     if (summary.table().is_too_wide()) {
-        assumed_step_max_ms = summary.table().required_step_ms();
+        assumed_step_max_ms = summary.table().input_step_ms();
         co_return std::nullopt;
     }
 

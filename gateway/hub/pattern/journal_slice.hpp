@@ -2,7 +2,7 @@
 // A stretch of the journal together with the events that it names.
 
 #include "hub/hub_limits.hpp"
-#include "hub/pattern/journal_coverage.hpp"
+#include "hub/journal_coverage.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/view.hpp"
 #include "store/common/read_verdict.hpp"

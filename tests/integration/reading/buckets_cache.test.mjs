@@ -80,6 +80,21 @@ describe("the summaries of buckets", () => {
     assert.ok(cost > edges && cost < 0.6 * 6 * total, `${cost} events`);
   });
 
+  test("a read whose step follows from the limit of buckets is cached too", async (t) => {
+    const gateway = await startGateway(t);
+    // 160 series with 400 samples each are too many buckets of 10 seconds, although the period has only 400.
+    const sampleAt = (n) => ({ t: 10 * Math.floor(n / 20), host: n % 20, v: [1, 2, 3, 4, 5, 6, 7, 8], pad: pad.slice(2000) });
+    for (let part = 0; part < 2; part += 1) await fill(gateway, "m", (n) => sampleAt(part * total + n));
+    const fields = Array.from({ length: 8 }, (_, i) => `field=/v/${i}`).join("&");
+    async function read() {
+      const { json } = await call(gateway, "GET", at("m", `/buckets?${fields}&by=/host&time=/t&steps=1000`));
+      assert.equal(json.stepMs, 30_000);
+    }
+    await read();
+
+    assert.ok((await costOf(gateway, read)) < edges);
+  });
+
   test("different queries keep the cache within its bound", async (t) => {
     const gateway = await startGateway(t, { args: ["--cache-size", "1MiB"] });
     const events = Array.from({ length: 150 }, (_, n) => ({ t: n, v: n, pad: pad.repeat(3) }));
