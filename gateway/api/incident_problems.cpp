@@ -11,10 +11,12 @@ namespace {
 
 using store::work_kind;
 
+constexpr const char* standby_remedy =
+    "start the standby, or remove it from `synchronous_standby_names`";
+
 // By the words of a failure's detail, because many causes have the same error code.
 constexpr std::pair<const char*, const char*> specific_remedies[] = {
-    {store::missing_standby_detail,
-     "start the standby, or remove it from `synchronous_standby_names`"},
+    {store::missing_standby_detail, standby_remedy},
     {"lacks a required permission",
      "grant the gateway's role its privileges again; the gateway's log names the object"},
     {"connection limit", "close other sessions, or raise the limit of the role or the server"},
@@ -35,6 +37,7 @@ std::string remedy_for(const store::diagnosis& cause) {
     const store::error& failure = cause.failure.value();
     if (cause.blocker == store::prepared_transaction_blocker)
         return "find it in `pg_prepared_xacts`, and run `COMMIT PREPARED` or `ROLLBACK PREPARED`";
+    if (cause.blocker.ends_with("waiting for a synchronous standby)")) return standby_remedy;
     if (!cause.blocker.empty())
         return "let that transaction finish, or end its session with `pg_terminate_backend`";
     for (const auto& [phrase, remedy] : specific_remedies)
