@@ -5,7 +5,7 @@
 // The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 
 import assert from "node:assert/strict";
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
@@ -20,7 +20,7 @@ import { shows } from "../support/web_page.mjs";
 const guide = "docs/guides/multi-tenant.md";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const example = `${root}web/tenants-example`;
-const revoked = "Your access to this tenant was revoked.";
+const noTenants = "You are not a member of any tenant.";
 
 const command = (url, store = "") => `exec env PORT=${new URL(url).port} '${example}/start' '${store}'`;
 
@@ -40,6 +40,9 @@ async function apiOf(url, user) {
   return api;
 }
 
+const tokenOf = async (api, ...names) => (await api("POST", "token", { names })).json();
+const read = (gatewayUrl, stream, token) => fetch(`${gatewayUrl}/streams/${stream}/events?after=0`, { headers: bearer(token) });
+
 /** Runs in the page. Records every state of the first tenant's orders, and the time at which they stop being live. */
 function observe() {
   const section = document.querySelector("section");
@@ -47,12 +50,12 @@ function observe() {
   const record = () => {
     const state = [...section.querySelectorAll("[aria-label=Orders] tr")].map(describeRow).join(", ");
     if (state !== window.states.at(-1)) window.states.push(state);
-    if (section.textContent.includes("revoked")) window.revokedAt ??= Date.now();
-    if (/Connecting|revoked/.test(section.textContent)) window.stoppedAt ??= Date.now();
+    if (!section.isConnected) window.removedAt ??= Date.now();
+    if (!section.isConnected || /Connecting|revoked/.test(section.textContent)) window.stoppedAt ??= Date.now();
   };
   window.states = [];
   record();
-  new MutationObserver(record).observe(section, { subtree: true, childList: true, characterData: true, attributes: true });
+  new MutationObserver(record).observe(document.body, { subtree: true, childList: true, characterData: true, attributes: true });
 }
 
 /** Asserts that the page goes through exactly these states after those of the previous call. */
@@ -109,6 +112,19 @@ describe("the multi-tenant example", () => {
       await shows(north, "[role=alert]", "The change failed. The quantity must be between 1 and 10.");
     });
 
+    await t.test("an order shows its items, on the page's existing connection", async () => {
+      const sockets = [];
+      north.on("websocket", (socket) => sockets.push(socket));
+      await click(north, "Milk", "Items");
+      await shows(north, "[aria-label^=Items] th", "Oat");
+      await click(north, "Tea", "Items");
+      await shows(north, "[aria-label^=Items] th", "Assam", "Sencha");
+      await psqlOk(store, "DELETE FROM order_items WHERE product = 'Assam'");
+      await shows(north, "[aria-label^=Items] th", "Sencha");
+      assert.equal(sockets.length, 0);
+      await north.evaluate("stoppedAt = undefined"); // The items were connecting.
+    });
+
     await t.test("a moved row changes pages", async () => {
       await click(manager, "Tea", "Move to south");
       for (const page of [manager, north]) await goesThrough(page, "Milk 10");
@@ -116,17 +132,28 @@ describe("the multi-tenant example", () => {
     });
 
     await t.test("a removed member's page stops", async (t) => {
+      const clerk = await apiOf(second, "north-clerk");
+      const { gatewayUrl } = await (await clerk("GET", "account")).json();
+      const token = await tokenOf(clerk, "orders.north");
       await click(manager, "north-clerk", "Remove");
-      await shows(north, "[role=alert]", revoked);
+      await until(async () => (await read(gatewayUrl, "orders.north", token)).status === 401, "the revocation");
+      await shows(north, "main > p", noTenants);
       await click(manager, "Milk", "Less");
       await goesThrough(manager, "Milk 9 pending", "Milk 9");
-      await goesThrough(north, "");
 
       // The target is one second, which a busy machine can miss. `issuedBefore` is from just before the commit.
       const entry = await psqlOk(store, "SELECT payload_text FROM streamld.events WHERE stream = 'revocations'");
       const committedAt = Math.round(JSON.parse(entry).issuedBefore * 1000);
-      const [stop, notice] = (await north.evaluate("[stoppedAt, revokedAt]")).map((time) => time - committedAt);
-      t.diagnostic(`the page stopped ${stop} ms after the commit, and showed the reason after ${notice} ms`);
+      const [stop, notice] = (await north.evaluate("[stoppedAt, removedAt]")).map((time) => time - committedAt);
+      t.diagnostic(`the page stopped ${stop} ms after the commit, and removed the tenant after ${notice} ms`);
+    });
+
+    await t.test("an added member's open page shows the tenant, also after a removal", async () => {
+      const add = (tenant) => manager.getByRole("region", { name: tenant }).getByRole("button", { name: "Add north-clerk" }).click();
+      await add("south");
+      await shows(north, "h2, th", "south", "Tea", "Coffee", "Sugar");
+      await add("north");
+      await shows(north, "h2, th", "north", "Milk", "south", "Tea", "Coffee", "Sugar");
     });
 
     await t.test("a page warns of stale rows", async () => {
@@ -144,24 +171,45 @@ describe("the multi-tenant example", () => {
     await t.test("the backend and the gateway check the membership", async () => {
       for (const [status, api, ...request] of [
         [401, anonymous, "POST", "token"],
+        [400, clerk, "POST", "token", { names: [1] }],
         [403, clerk, "PATCH", "tenants/south/orders/order-3", { quantity: 1 }],
         [404, clerk, "PATCH", "tenants/north/orders/order-3", { quantity: 1 }],
         [403, clerk, "POST", "tenants/north/orders/order-1/move", { to: "south" }],
         [403, clerk, "POST", "tenants/south/orders/order-3/move", { to: "north" }],
         [404, clerk, "POST", "tenants/north/orders/order-3/move", { to: "north" }],
+        [403, clerk, "PUT", "tenants/south/members/north-clerk"],
+        [403, clerk, "PUT", "tenants/north/members/south-clerk"],
         [403, clerk, "DELETE", "tenants/north/members/north-clerk"],
         [404, manager, "DELETE", "tenants/north/members/south-clerk"],
       ])
         assert.equal((await api(...request)).status, status, JSON.stringify(request));
-      const headers = bearer(await (await clerk("POST", "token")).json());
-      assert.equal((await fetch(`${gatewayUrl}/streams/orders.south/events`, { headers })).status, 403);
+      for (const stream of ["orders.south", "members.south", "memberships.manager"])
+        assert.equal((await read(gatewayUrl, stream, await tokenOf(clerk, stream))).status, 403, stream);
     });
 
-    await t.test("a member who is removed from one tenant continues to edit the other", async (t) => {
-      await manual.shell(`sqlite3 -cmd '.timeout 50000' data/tenants.db "INSERT INTO members VALUES ('south-clerk', 'north', 'member')"`);
+    await t.test("a table over a pattern shows a new tenant after renewToken()", async (t) => {
+      const page = await open(t, url);
+      const user = await apiOf(url, "auditor");
+      await page.exposeFunction("authorize", (names) => tokenOf(user, ...names));
+      await page.evaluate(async (url) => {
+        const { createClient } = await import(`${url}/streamld/client.js`);
+        const { createStreamCollection } = await import(`${url}/streamld/collection.js`);
+        window.client = createClient({ url, authorize: window.authorize });
+        createStreamCollection({ match: "orders.*" }, { client: window.client }).subscribe(({ rows, state, error }) => {
+          document.querySelector("h1").textContent = error?.message ?? `${state} ${rows.size}`;
+        });
+      }, gatewayUrl);
+      await shows(page, "h1", "live 0");
+      await manager("PUT", "tenants/south/members/auditor");
+      await page.evaluate("client.renewToken()");
+      await shows(page, "h1", "live 2");
+    });
+
+    await t.test("a member who is removed from one tenant loses it, and continues to edit the other", async (t) => {
+      await manager("PUT", "tenants/north/members/south-clerk");
       const page = await logIn(t, url, "south-clerk", 2);
       await manager("DELETE", "tenants/south/members/south-clerk");
-      await shows(page, "[role=status], [role=alert]", "Live", revoked);
+      await shows(page, "h2, [role=status], [role=alert]", "north", "Live");
       await click(page, "Tea", "More");
       await goesThrough(page, "Tea 3 pending, Milk 10", "Tea 3, Milk 10");
     });
@@ -177,40 +225,23 @@ describe("the multi-tenant example", () => {
   });
 });
 
-/** Adds the guide's function to the example's backend. The result returns a token, or the status of a refusal. */
-async function orderTokenSigner(manual) {
-  const main = `
-    import { transaction } from "./database.js";
-    const signed = transaction((sql) => signOrderToken(sql, process.argv[2], process.argv[3]));
-    process.stdout.write(await signed.catch((error) => String(error.status ?? error)));`;
-  writeFileSync(`${manual.dir}/sign.ts`, readFileSync(`${example}/backend/access.ts`) + namedBlock(guide, "sign-items") + main);
-  symlinkSync(`${example}/node_modules`, `${manual.dir}/node_modules`);
-  await manual.shell(
-    `(cd '${example}/backend'; ../node_modules/.bin/esbuild --bundle --format=esm --packages=external --loader=ts) <sign.ts >sign.mjs`,
-  );
-  return (user, order) => manual.shell(`JWT_KEY_FILE=data/tenants.key node sign.mjs ${user} ${order}`);
-}
+async function assertStreamPerParent(url) {
+  const [manager, clerk] = [await apiOf(url, "manager"), await apiOf(url, "north-clerk")];
+  const { gatewayUrl } = await (await clerk("GET", "account")).json();
+  const token = await tokenOf(clerk, "*", "items.*", "items.%", "items.missing", "items.order-2", "items.order-3");
 
-async function assertStreamPerParent(manual, sql) {
-  await sql(`
-    CREATE TABLE order_items (id INTEGER PRIMARY KEY, order_id TEXT, product TEXT);
-    INSERT INTO order_items VALUES (1, 'order-1', 'Assam'), (2, 'order-2', 'Oat'), (3, 'order-3', 'Mocha')`);
-  await manual.shell(namedBlock(guide, "capture-items"));
-  await manual.start("items", `streamld serve --store "$STORE" --jwt-keys data/tenants.key ${namedBlock(guide, "grant-items")}`);
-  const sign = await orderTokenSigner(manual);
-  const headers = bearer(await sign("north-clerk", "order-1"));
-  const read = (stream) => fetch(`${manual.url()}/streams/${stream}/events?after=0`, { headers });
-
-  const { events } = await (await read("items.order-1")).json();
+  assert.deepEqual(JSON.parse(Buffer.from(token.split(".")[1], "base64url")).orders, ["order-2"]);
+  const { events } = await (await read(gatewayUrl, "items.order-2", token)).json();
   assert.deepEqual(
     events.map(({ payload }) => payload),
-    [{ id: 1, product: "Assam" }],
+    [{ id: "item-3", product: "Oat" }],
   );
-  for (const stream of ["items.order-2", "items.order-3"]) assert.equal((await read(stream)).status, 403, stream);
-  for (const order of ["order-3", "missing"]) assert.equal(await sign("north-clerk", order), "403", order);
-  await sql("UPDATE orders SET tenant_id = 'south' WHERE id = 'order-1'");
-  assert.equal(await sign("north-clerk", "order-1"), "403", "the former tenant cannot renew its token");
-  await manual.stop("items");
+  for (const stream of ["items.order-1", "items.order-3"]) assert.equal((await read(gatewayUrl, stream, token)).status, 403, stream);
+
+  await manager("POST", "tenants/north/orders/order-2/move", { to: "south" });
+  const renewed = await tokenOf(clerk, "items.order-2");
+  assert.equal((await read(gatewayUrl, "items.order-2", renewed)).status, 403, "the former tenant cannot renew its access");
+  await manager("POST", "tenants/south/orders/order-2/move", { to: "north" });
 }
 
 async function assertErasure(manual, url, { sql, problems }) {
@@ -226,6 +257,8 @@ async function assertErasure(manual, url, { sql, problems }) {
     assert.equal(await status(`${table}.north`), 404);
     assert.equal(await problems(`${table}.{tenant_id}`), "");
   }
+  assert.deepEqual(await Promise.all([1, 2, 3].map((order) => status(`items.order-${order}`))), [404, 404, 200]);
+  assert.equal(await problems("items.{order_id}"), "");
 }
 
 for (const engine of ["sqlite", "postgres"]) {
@@ -237,9 +270,8 @@ for (const engine of ["sqlite", "postgres"]) {
     const store = database?.url ?? `sqlite:${path}`;
     const tools = captureTools({ engine, store, path });
     const url = await start(manual, 3000, store);
-    await manual.shell(`STORE='${store}'`);
 
-    await t.test("a token per order opens only that order's items", () => assertStreamPerParent(manual, tools.sql));
+    await t.test("a token opens only the requested items of the user's orders", () => assertStreamPerParent(url));
     await t.test("an erased tenant has no streams, and the capture stays live", () => assertErasure(manual, url, tools));
   });
 }

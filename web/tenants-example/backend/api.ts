@@ -1,7 +1,7 @@
 // The routes that the page calls. They only change tables, and the captures publish the changes.
 
 import { Router } from "express";
-import { membershipsOf, requireMember, revokeTokens, signToken } from "./access.js";
+import { requireAdmin, requireMember, revokeTokens, signToken } from "./access.js";
 import { transaction } from "./database.js";
 import { HttpError } from "./http_error.js";
 import { logIn, userOf } from "./login.js";
@@ -13,15 +13,16 @@ api.post("/login", (request, response) => {
   response.json(logIn(request.body?.user));
 });
 
-api.get("/account", async (request, response) => {
-  const user = userOf(request);
-  const memberships = await transaction((sql) => membershipsOf(sql, user));
-  response.json({ user, memberships, gatewayUrl: setting("GATEWAY_URL") });
+api.get("/account", (request, response) => {
+  response.json({ user: userOf(request), gatewayUrl: setting("GATEWAY_URL") });
 });
 
 api.post("/token", async (request, response) => {
   const user = userOf(request);
-  response.json(await transaction((sql) => signToken(sql, user)));
+  const names = request.body?.names;
+  if (!Array.isArray(names) || names.some((name) => typeof name !== "string"))
+    throw new HttpError(400, "The request must list the names of streams.");
+  response.json(await transaction((sql) => signToken(sql, user, names)));
 });
 
 api.patch("/tenants/:tenant/orders/:id", async (request, response) => {
@@ -52,12 +53,23 @@ api.post("/tenants/:tenant/orders/:id/move", async (request, response) => {
   response.sendStatus(204);
 });
 
+api.put("/tenants/:tenant/members/:member", async (request, response) => {
+  const user = userOf(request);
+  const { tenant, member } = request.params;
+  await transaction(async (sql) => {
+    await requireAdmin(sql, user, tenant);
+    const insert = `INSERT INTO members (user_id, tenant_id, role)
+      VALUES ($1, $2, 'member') ON CONFLICT DO NOTHING`;
+    await sql(insert, member, tenant);
+  });
+  response.sendStatus(204);
+});
+
 api.delete("/tenants/:tenant/members/:member", async (request, response) => {
   const user = userOf(request);
   const { tenant, member } = request.params;
   await transaction(async (sql) => {
-    const { role } = await requireMember(sql, user, tenant);
-    if (role !== "admin") throw new HttpError(403, "Only an admin can remove members.");
+    await requireAdmin(sql, user, tenant);
     const remove = `DELETE FROM members
       WHERE user_id = $1 AND tenant_id = $2 AND role = 'member' RETURNING user_id`;
     const [removed] = await sql(remove, member, tenant);

@@ -1,5 +1,7 @@
 // Calls the backend. The session is in sessionStorage, so that each tab can have its own user.
 
+export const demoUsers = ["manager", "north-clerk", "south-clerk"];
+
 export const isLoggedIn = () => sessionStorage.getItem("session") !== null;
 
 export async function logIn(user: string) {
@@ -22,7 +24,7 @@ export async function api<Result>(method: string, path: string[], body?: object)
     },
     body: body ? JSON.stringify(body) : null,
   });
-  if (response.status === 401) logOut();
+  if (response.redirected || response.status === 401) logOut();
   const result = response.status === 204 ? undefined : await response.json();
   if (!response.ok) throw new Error(result.message);
   return result;

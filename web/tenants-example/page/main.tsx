@@ -2,13 +2,11 @@
 
 import { createClient } from "@streamld/client";
 import { createRoot } from "react-dom/client";
-import { api, isLoggedIn, logIn, logOut } from "./api.js";
-import { Members } from "./members.js";
-import { Orders } from "./orders.js";
+import { api, demoUsers, isLoggedIn, logIn, logOut } from "./api.js";
+import { Tenants } from "./tenants.js";
 
 interface Account {
   user: string;
-  memberships: { tenant: string; role: string }[];
   gatewayUrl: string;
 }
 
@@ -23,7 +21,7 @@ function showLogin() {
     <section className="login">
       <h1>Log in</h1>
       <p>This demo has no passwords. Open a second tab to log in as another user.</p>
-      {["manager", "north-clerk", "south-clerk"].map((user) => (
+      {demoUsers.map((user) => (
         <button key={user} type="button" onClick={() => logIn(user).catch(showError)}>
           {user}
         </button>
@@ -32,9 +30,9 @@ function showLogin() {
   );
 }
 
-function showAccount({ user, memberships, gatewayUrl }: Account) {
-  const client = createClient({ url: gatewayUrl, token: () => api<string>("POST", ["token"]) });
-  const tenants = memberships.map(({ tenant }) => tenant);
+function showAccount({ user, gatewayUrl }: Account) {
+  const authorize = (names: string[]) => api<string>("POST", ["token"], { names });
+  const client = createClient({ url: gatewayUrl, authorize });
   root.render(
     <>
       <header>
@@ -44,14 +42,7 @@ function showAccount({ user, memberships, gatewayUrl }: Account) {
           Log out
         </button>
       </header>
-      {tenants.length === 0 && <p>You are not a member of any tenant.</p>}
-      {memberships.map(({ tenant, role }) => (
-        <section key={tenant} aria-label={tenant}>
-          <h2>{tenant}</h2>
-          <Orders client={client} tenant={tenant} others={tenants.filter((t) => t !== tenant)} />
-          {role === "admin" && <Members client={client} tenant={tenant} />}
-        </section>
-      ))}
+      <Tenants client={client} user={user} />
     </>,
   );
 }

@@ -1,9 +1,9 @@
-// One tenant's members, whom an admin can remove.
+// One tenant's members, whom an admin can add and remove.
 
 import { type CollectionClient, streamName } from "@streamld/client";
 import { useCollection } from "@streamld/client/react";
 import { useState } from "react";
-import { api } from "./api.js";
+import { api, demoUsers } from "./api.js";
 import { Table } from "./table.js";
 
 interface Member {
@@ -14,6 +14,13 @@ interface Member {
 export function Members({ client, tenant }: { client: CollectionClient; tenant: string }) {
   const members = useCollection<Member>(streamName("members.{tenant}", { tenant }), { client });
   const [rejection, setRejection] = useState<Error>();
+  const memberIds = [...members.rows.values()].map((member) => member.user_id);
+  const candidates = members.isReady ? demoUsers.filter((user) => !memberIds.includes(user)) : [];
+
+  function add(user: string) {
+    setRejection(undefined);
+    api("PUT", ["tenants", tenant, "members", user]).catch(setRejection);
+  }
 
   function remove(member: Member, key: string) {
     setRejection(undefined);
@@ -22,21 +29,28 @@ export function Members({ client, tenant }: { client: CollectionClient; tenant: 
   }
 
   return (
-    <Table title="Members" view={members} rejection={rejection}>
-      {(member, key) => (
-        <>
-          <th scope="row">{member.user_id}</th>
-          <td>
-            {member.role === "admin" ? (
-              "Admin"
-            ) : (
-              <button type="button" onClick={() => remove(member, key)}>
-                Remove
-              </button>
-            )}
-          </td>
-        </>
-      )}
-    </Table>
+    <>
+      <Table title="Members" view={members} rejection={rejection}>
+        {(member, key) => (
+          <>
+            <th scope="row">{member.user_id}</th>
+            <td>
+              {member.role === "admin" ? (
+                "Admin"
+              ) : (
+                <button type="button" onClick={() => remove(member, key)}>
+                  Remove
+                </button>
+              )}
+            </td>
+          </>
+        )}
+      </Table>
+      {candidates.map((user) => (
+        <button key={user} type="button" onClick={() => add(user)}>
+          Add {user}
+        </button>
+      ))}
+    </>
   );
 }

@@ -8,7 +8,7 @@ interface Props<Row> {
   title: string;
   view: CollectionView<Row>;
   /** The error of the user's last change. */
-  rejection: Error | undefined;
+  rejection?: Error | undefined;
   /** Returns the cells of a row. */
   children: (row: Row, key: string) => ReactNode;
 }
