@@ -406,7 +406,10 @@ private:
         writer::signals tell;
         tell.foreign_commit = [this] { watcher_.poke(); };
         tell.rests = [this] { watcher_.poke(); };
-        tell.wal_has_pages = [this](int pages) { checkpointer_.log_has_pages(pages); };
+        tell.wal_has_pages = [this](connection& db, int pages) {
+            checkpointer_.log_has_pages(pages);
+            space_.log_has_pages(db, pages);
+        };
         tell.failed = [this](const error& failure) {
             if (failure.which() == errc::full) static_cast<void>(space_.spend());
             incidents_.note_failure({work_kind::write}, failure);

@@ -150,7 +150,7 @@ void writer::finish_commit() {
     board_.end_writing();
     transaction_->report(observer_);
     if (!transaction_->has_written()) return;
-    tell_.wal_has_pages(transaction_->wal_pages());
+    tell_.wal_has_pages(transaction_->database(), transaction_->wal_pages());
     health_.good();
 }
 
@@ -293,7 +293,7 @@ void writer::sweep_alone() {
         transaction_->sweep(sweep_piece());
         commit();
         board_.end_writing();
-        tell_.wal_has_pages(transaction_->wal_pages());
+        tell_.wal_has_pages(transaction_->database(), transaction_->wal_pages());
         sweep_.note_alone(transaction_->wal_pages(), clock::now());
     } catch (const error& fault) {
         recover(fault);

@@ -21,7 +21,7 @@ public:
     struct signals {
         std::function<void()> foreign_commit;   // Somebody else committed since the last turn.
         std::function<void()> rests;            // From now on it does not look for such.
-        std::function<void(int)> wal_has_pages; // After a commit of ours.
+        std::function<void(connection&, int)> wal_has_pages; // After a commit of ours.
         std::function<void(const error&)> failed;
     };
 

@@ -172,12 +172,7 @@ void checkpointer::warn_about_long_read(const progress& passive, clock::time_poi
 void checkpointer::look_after_space() {
     if (!std::exchange(is_log_blocked_, false) && !space_.is_missing()) return;
     open();
-    const auto bytes_of = [this](const char* pragma) {
-        return static_cast<std::uint64_t>(db_->integer_of(pragma)) * page_bytes_;
-    };
-    const std::uint64_t total = bytes_of("PRAGMA page_count");
-    const std::uint64_t stored = std::min<std::uint64_t>(total, file_size(settings_.path));
-    space_.update(bytes_of("PRAGMA freelist_count"), total - stored);
+    space_.update(*db_);
 }
 
 // Costs no system call while nobody commits.

@@ -1,10 +1,12 @@
 #include "store/sqlite/file/space_reserve.hpp"
 
+#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <utility>
 
 #ifdef __linux__
 #include <fcntl.h>
@@ -17,6 +19,9 @@ namespace {
 
 // A checkpoint is due each 4 MiB of the log, and a group may add its own to that.
 constexpr std::uint64_t reserve_bytes_max = std::uint64_t{16} << 20;
+// The reserve covers the checkpoint of a smaller log.
+constexpr int covered_log_pages = 1024;
+constexpr int update_interval_pages = 256;
 
 /// Returns zeros if the file system does not respond.
 std::filesystem::space_info disk_of(const std::string& path) noexcept {
@@ -95,14 +100,35 @@ bool space_reserve::is_missing() {
     return size_ > 0 && !is_held_;
 }
 
-void space_reserve::update(std::uint64_t free_bytes, std::uint64_t pending_bytes) {
+void space_reserve::log_has_pages(connection& db, int pages) {
+    const int step = pages / update_interval_pages;
+    if (std::exchange(log_step_, step) == step || pages < covered_log_pages) return;
+    try {
+        update(db);
+    } catch (const error&) {
+        // The commit has succeeded, and the next transaction reports a lasting failure.
+    }
+}
+
+void space_reserve::update(connection& db) {
+    const auto bytes_of = [&db, page_bytes = db.integer_of("PRAGMA page_size")](const char* sql) {
+        return static_cast<std::uint64_t>(db.integer_of(sql) * page_bytes);
+    };
+    const std::uint64_t free_bytes = bytes_of("PRAGMA freelist_count");
+    const std::uint64_t total = bytes_of("PRAGMA page_count");
+    // The file must still grow by this much to take the pages of the log.
+    const std::uint64_t pending_bytes = total - std::min<std::uint64_t>(total, file_size(path_));
     const std::lock_guard lock(mutex_);
     pending_bytes_ = pending_bytes;
     // Without room for a complete checkpoint, the log could never be reset, not even by a trim.
-    const bool is_short = pending_bytes > 0 && disk_of(path_).available < size_ + pending_bytes;
+    const std::uint64_t available = disk_of(path_).available;
+    const bool is_short = pending_bytes > 0 && available < size_ + pending_bytes;
     if (is_held_ && is_short) give();
     is_held_ = is_held_ || take();
-    tell(size_ > 0 && !is_held_ && (is_short || free_bytes < size_));
+    // Free pages make up for the space that take() lacks, because publishes use them first.
+    const bool has_room =
+        free_bytes >= size_ || free_bytes + available >= 2 * size_ + pending_bytes;
+    tell(size_ > 0 && !is_held_ && (is_short || !has_room));
 }
 
 void space_reserve::tell(bool is_spent) {

@@ -1,7 +1,7 @@
 #pragma once
 // Reserves disk space for trims and checkpoints in an unnamed file, and releases it when the disk
-// is full. Publishes are allowed only while the reserve is held, or while the database has as many
-// free bytes, so they never use the space that a trim needs. The size depends only on the disk's
+// is full. Publishes are allowed only while the reserve is held, or while the database's free
+// pages make up for it, so they never use the space that a trim needs. The size depends only on the disk's
 // capacity, so a restart does not change it. Any thread.
 
 #include "store/engine.hpp"
@@ -12,6 +12,8 @@
 #include <string>
 
 namespace streamld::store::sqlite {
+
+class connection;
 
 class space_reserve {
 public:
@@ -34,9 +36,12 @@ public:
     /// True if the reserve should be held, but is not.
     [[nodiscard]] bool is_missing();
 
-    /// Releases or takes the reserve. `free_bytes` are unused in the database, and its file must
-    /// still grow by `pending_bytes` to take the pages of the log.
-    void update(std::uint64_t free_bytes, std::uint64_t pending_bytes);
+    /// Releases or takes the reserve, according to the size of the database and of its log.
+    void update(connection& db);
+
+    /// The writer calls this after each commit. It can outrun the checkpointer, and must not fill
+    /// the disk with a log that no longer fits into the database.
+    void log_has_pages(connection& db, int pages);
 
 private:
     [[nodiscard]] bool allocate() noexcept;
@@ -47,6 +52,7 @@ private:
     store_observer& observer_;
     const std::string path_;
     std::atomic<bool> is_spent_{false};
+    int log_step_ = 0; // Belongs to the writer.
     std::mutex mutex_; // Guards what follows.
     int descriptor_ = -1;
     std::uint64_t size_ = 0; // Zero if the file system cannot reserve space.
