@@ -66,7 +66,7 @@ describe("the status in the dashboard", () => {
     await page.keyboard.press("Enter");
 
     await page.getByText("Unavailable", { exact: true }).waitFor();
-    await page.getByText("The store is damaged, or was moved or replaced.").waitFor();
+    await page.getByText(/keep failing: .*(moved|replaced)/).waitFor();
     await gateway.kill9();
     await page.getByText("Status unknown").waitFor();
   });
