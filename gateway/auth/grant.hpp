@@ -29,6 +29,8 @@ struct permissions {
     std::optional<std::vector<std::string>> consumers;
     bool is_admin = false;  // For the streams in `publish`.
     bool is_public = false; // From --anonymous-grant.
+    // A template has `subscribe` patterns. If they expand to nothing, a pattern is merely empty.
+    bool is_subscriber = false;
 
     friend bool operator==(const permissions&, const permissions&) = default;
 };

@@ -132,7 +132,8 @@ grant_template::apply(const json::object& claims, std::vector<std::string>* note
         .publish = expand_all(publish_, claims, notes),
         .subscribe = expand_all(subscribe_, claims, notes),
         .consumers = expand_all(consumers_, claims, notes),
-        .is_admin = is_admin_};
+        .is_admin = is_admin_,
+        .is_subscriber = !subscribe_.empty()};
 }
 
 std::vector<grant_template> read_grant_templates(std::string_view text) {

@@ -16,7 +16,7 @@ bool is_granted(const permissions& part, right needed, std::string_view stream) 
     case right::publish:
         return matches_any(part.publish, stream);
     case right::subscribe:
-        return matches_any(part.subscribe, stream);
+        return matches_any(part.subscribe, stream) || (stream.empty() && part.is_subscriber);
     case right::admin:
         return part.is_admin && matches_any(part.publish, stream);
     case right::monitor:

@@ -55,6 +55,7 @@ struct delivery_state {
     bool has_sent_caught_up = false;
     bool has_sent_items = false;
     bool is_draining = false;
+    bool may_wait = true; // For events that are not yet published.
 };
 
 enum class step : std::uint8_t {

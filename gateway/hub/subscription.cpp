@@ -107,7 +107,8 @@ delivery_state subscription::observe() {
         .is_caught_up = source.is_caught_up,
         .has_sent_caught_up = has_sent_caught_up_,
         .has_sent_items = has_sent_items_,
-        .is_draining = hub_.is_draining()};
+        .is_draining = hub_.is_draining(),
+        .may_wait = may_wait_};
 }
 
 client_state subscription::observe_client() const noexcept {

@@ -39,6 +39,9 @@ public:
     /// Call this before advance(). `gate` must outlive the subscription.
     void set_gate(const delivery_gate& gate) noexcept { gate_ = &gate; }
 
+    /// Ends the read once it has caught up, even if it has delivered nothing.
+    void finish_at_head() noexcept { may_wait_ = false; }
+
     /// Stops the delivery, and lets advance() return. The first reason counts.
     void stop(ending why) noexcept;
 
@@ -120,6 +123,7 @@ private:
 
     bool has_sent_items_ = false;
     bool has_sent_caught_up_ = false;
+    bool may_wait_ = true;
     bool has_ended_ = false;
     const bool tracks_staleness_;
     bool has_sent_stale_;

@@ -7,9 +7,9 @@
 #include "auth/authenticator.hpp"
 #include "auth/digest.hpp"
 #include "auth/policy.hpp"
+#include "base/name_set.hpp"
 #include "store/common/encoding.hpp"
 
-#include <set>
 #include <utility>
 
 namespace streamld::api {
@@ -134,10 +134,11 @@ bool access::may(auth::right needed, std::string_view stream) const noexcept {
 }
 
 std::string access::fingerprint_for(std::string_view pattern) const {
-    if (!allowed_ || may(auth::right::subscribe, pattern)) return {};
-    const auto patterns = allowed_->patterns(&auth::permissions::subscribe);
+    if (!allowed_) return {};
+    const auto granted = narrow_grant(allowed_->patterns(&auth::permissions::subscribe), pattern);
+    if (!granted) return {};
     std::string text;
-    for (const std::string& each : std::set(patterns.begin(), patterns.end()))
+    for (const std::string& each : granted->patterns())
         text.append(each) += '\0';
     return store::to_hex(auth::sha256(text).substr(0, 8));
 }

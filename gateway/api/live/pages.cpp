@@ -23,7 +23,8 @@ constexpr std::chrono::milliseconds poll_conflation_max{100};
 struct page_options {
     wire_format format;
     std::size_t limit = 0;
-    watchdog::clock::time_point deadline; // Of the wait.
+    std::chrono::seconds wait;
+    watchdog::clock::time_point deadline = watchdog::clock::now() + wait;
 };
 
 /// Events that arrive during the wait reveal neither a new stream's epoch nor that it has closed.
@@ -99,6 +100,7 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
         return now >= (page.is_waiting() ? options.deadline : options.deadline + page_reading_max);
     };
+    if (options.wait.count() == 0) read.finish_at_head();
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
@@ -106,6 +108,8 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     facts.bounds = source.bounds();
     count_events(facts, page, source);
     co_await refresh_bounds(request.shard.hub, facts);
+    // A client takes a head beyond the page for a backlog, and would never pause on a busy stream.
+    if (page.has_reached_head()) facts.set_head(facts.scanned);
     // The "last" events are those at the start of the read, whatever was published since.
     if (reads_last && page.is_full()) facts.set_head(std::max(at_start.head, page.last()));
     if (at_start.is_closed && facts.after >= at_start.head)
@@ -124,6 +128,7 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
         // A page always makes progress, however slow the store is.
         return now >= options.deadline + page_reading_max && source.position().place > start.place;
     };
+    if (options.wait.count() == 0) read.finish_at_head();
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
@@ -181,7 +186,7 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
                                  : opened.stream.after < opened.stream.bounds.head;
     if (has_backlog && !request.http->try_reserve(page_bytes_max))
         co_await reserve_response(request, page_bytes_max);
-    const page_options options{format, limit, watchdog::clock::now() + wait};
+    const page_options options{format, limit, wait};
     // GCC 14.2 crashes if this choice is stored in a function pointer.
     auto polling = opened.request.pattern ? poll_pattern(request, std::move(opened), options)
                                           : poll_stream(request, std::move(opened), options);

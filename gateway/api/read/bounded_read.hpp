@@ -16,6 +16,8 @@ public:
     /// `request` and `output` must outlive the read.
     bounded_read(exchange& request, transport by, opened_read opened, sink& output);
 
+    void finish_at_head() noexcept { read_.source().finish_at_head(); }
+
     /// Fills the sink until the read ends or `has_timed_out`. Throws problem if the client may no
     /// longer read, or if the store has failed.
     boost::asio::awaitable<ending> poll(timeout_check has_timed_out);

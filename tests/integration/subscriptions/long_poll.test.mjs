@@ -154,3 +154,24 @@ test("a long-poll of a stream that begins meanwhile tells its epoch and head", a
   assert.equal(page.oldestAvailable, 1);
   assert.equal(page.epoch, info.epoch);
 });
+
+test("a poll of a busy stream that has caught up reports no backlog", async (t) => {
+  const gateway = await startGateway(t);
+  let after = await publish(gateway, "busy", "0");
+  let isPolling = true;
+  const publishers = Array.from({ length: 4 }, async () => {
+    while (isPolling) await publish(gateway, "busy", "0", { query: "?key=price" });
+  });
+
+  const backlogs = [];
+  for (let round = 0; round < 30; round += 1) {
+    const { json } = await call(gateway, "GET", at("busy", `/events?after=${after}&wait=${round % 2}&conflate=5s&limit=1000`));
+    backlogs.push(json.head - json.next);
+    after = json.next;
+  }
+  isPolling = false;
+  await Promise.all(publishers);
+
+  assert.ok(after > 1);
+  assert.equal(Math.max(...backlogs), 0, `${backlogs}`);
+});

@@ -99,6 +99,18 @@ BOOST_AUTO_TEST_CASE(a_long_poll_finishes_at_the_head_with_whole_commits) {
     });
 }
 
+BOOST_AUTO_TEST_CASE(a_poll_that_may_not_wait_finishes_at_the_head_without_events) {
+    const auto poll = [](streamld::next_item item) {
+        return delivery_state{.kind = read_kind::long_poll, .item = item, .may_wait = false};
+    };
+    check_decisions({
+        {"empty", at_head(poll(none_yet)), step::finish},
+        {"behind", poll(stored), step::read_store},
+        {"a gap is possible", at_head(poll(in_doubt)), step::read_store},
+        {"within a commit", at_head(poll(in_transit)), step::wait_for_any_event},
+    });
+}
+
 BOOST_AUTO_TEST_CASE(staleness_ends_only_after_the_events_of_the_repair) {
     check_decisions({
         {"before events", {.item = cached, .stale = became_stale}, step::signal_stale},
