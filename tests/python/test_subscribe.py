@@ -1,12 +1,34 @@
 import pickle
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 
-from case import ClientCase, payloads
+import httpx
+from case import IS_ASYNC, ClientCase, payloads
 from servers import forward, html_page, stay_silent
 from streamld import Gap
 
 
 class Subscribe(ClientCase):
+    def test_a_waiting_subscription_leaves_the_connections_to_publishes(self):
+        is_waiting, is_published = threading.Event(), threading.Event()
+
+        def hold(handler):
+            is_waiting.set()
+            is_published.wait(60)
+            forward(handler)
+
+        http = (httpx.AsyncClient if IS_ASYNC else httpx.Client)(limits=httpx.Limits(max_connections=1))
+        client = self.connect(self.proxy(forward, hold), http_client=http, retry_for=0)
+        with ThreadPoolExecutor() as threads:
+            first = threads.submit(next, client.subscribe(self.stream))
+            self.assertTrue(is_waiting.wait(60))
+            try:
+                client.publish(self.stream, 1)
+            finally:
+                is_published.set()
+            self.assertEqual(first.result(60).payload, 1)
+
     def test_start_options_and_filters(self):
         for number, key in enumerate(["a", "b", "a", "cd"], 1):
             self.client.publish(self.stream, {"n": number}, key=key, is_snapshot=number == 3)

@@ -4,6 +4,9 @@ Processes that share a connection read each other's responses, and an asyncio co
 opened it. httpx checks neither, and has no public way to copy a client that the application has configured. This module
 therefore replaces the pools inside the client. It is the only one that uses private attributes of httpx and httpcore.
 
+Long-polls also get a pool of their own. In a common pool, they could occupy every connection. On an HTTP/2 connection,
+one of them would also hold the read lock that an upload needs for flow control.
+
 A child process never uses or closes an inherited pool. Its lock may be held, and closing an asyncio connection would
 shut it down for the parent too.
 """
@@ -23,6 +26,7 @@ from ._async_pool import AsyncPool
 
 # The lists and the lock of a pool, under their names in httpcore 0.16 and 1.0. The other attributes are settings.
 POOL_STATE = {"_connections", "_optional_thread_lock", "_pool", "_pool_lock", "_requests"}
+LONG_POLL = "streamld_long_poll"  # The request extension that marks a long-poll.
 
 
 def empty_copy(pool: Any) -> Any:
@@ -54,15 +58,17 @@ class ProcessPools:
     def __init__(self, original: Any) -> None:
         self._original = original  # Its connections may be inherited already, so it only provides the settings.
         self._original_pid = os.getpid()
-        self._pools: dict[int, Any] = {}
+        self._pools: dict[tuple[int, bool], Any] = {}
 
-    def handle_request(self, request: object) -> Any:
-        pool = self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), empty_copy(self._original))
+    def handle_request(self, request: Any) -> Any:
+        key = os.getpid(), LONG_POLL in request.extensions
+        pool = self._pools.get(key) or self._pools.setdefault(key, empty_copy(self._original))
         return pool.handle_request(request)
 
     def close(self) -> None:
-        if pool := self._pools.pop(os.getpid(), None):
-            pool.close()
+        for is_long_poll in (False, True):
+            if pool := self._pools.pop((os.getpid(), is_long_poll), None):
+                pool.close()
         if os.getpid() == self._original_pid:
             self._original.close()
 
@@ -99,16 +105,16 @@ class LoopPools:
     def __init__(self, original: Any) -> None:
         self._original = original
         self._original_pid = os.getpid()
-        self._key = PoolKey()
+        self._keys = PoolKey(), PoolKey()  # The second is for long-polls.
 
     async def handle_async_request(self, request: Any) -> Any:
-        pool = await self._current_pool()
+        pool = await self._current_pool(self._keys[LONG_POLL in request.extensions])
         return await pool.handle_async_request(request)
 
     async def aclose(self) -> None:
-        _, finalizer = pools_of_running_loop().pop(self._key, (None, None))
-        self._key = PoolKey()  # Dropping the key makes the other loops finalize their pools.
-        if finalizer:
+        entries = [pools_of_running_loop().pop(key, None) for key in self._keys]
+        self._keys = PoolKey(), PoolKey()  # Dropping the keys makes the other loops finalize their pools.
+        for _, finalizer in filter(None, entries):
             await finalizer.aclose()
         if os.getpid() == self._original_pid:
             with suppress(RuntimeError):  # The application may have used the pool in a loop that is now closed.
@@ -120,8 +126,8 @@ class LoopPools:
     async def __aexit__(self, *exception: object) -> None:
         await self.aclose()
 
-    async def _current_pool(self) -> AsyncPool:
-        pools, key, original = pools_of_running_loop(), self._key, self._original
+    async def _current_pool(self, key: PoolKey) -> AsyncPool:
+        pools, original = pools_of_running_loop(), self._original
         if key not in pools:
             pool = AsyncPool(original.create_connection, original._max_connections, original._max_keepalive_connections)
             finalizer = close_when_finalized(pool)

@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 import httpx
 
 from ._errors import StreamldError
+from ._pools import LONG_POLL
 from ._tokens import clean_token, renewal_time
 from ._wire import JsonObject, read_response
 
@@ -22,7 +23,7 @@ logger = logging.getLogger("streamld")
 
 RETRY_SECONDS_MIN = 0.25
 RETRY_SECONDS_MAX = 5.0
-# Each waiting subscription occupies a connection, so a limit would block publishes.
+# Each waiting subscription occupies a connection, so a limit would block further subscriptions.
 POOL_LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=100)
 
 
@@ -77,15 +78,19 @@ class Session:
         content: bytes | None = None,
         headers: dict[str, str] | None = None,
         timeout: float | None = None,
+        is_long_poll: bool = False,
     ) -> Operation[httpx.Response]:
         """Makes one attempt."""
         authorization = yield from self._authorize()
         self._check_open()
         headers = {"Accept": "application/json", **authorization, **(headers or {})}
         try:
-            response: httpx.Response = yield self._http.build_request(
+            request = self._http.build_request(
                 method, self._url + path, content=content, headers=headers, timeout=timeout or self.timeout
             )
+            if is_long_poll:
+                request.extensions = {**request.extensions, LONG_POLL: True}
+            response: httpx.Response = yield request
         except RuntimeError:  # httpx raises this if another task or thread has closed the client meanwhile.
             self._check_open()
             raise
@@ -96,7 +101,7 @@ class Session:
         return response
 
     def get(self, path: str, required_field: str, wait: float = 0) -> Operation[JsonObject]:
-        response = yield from self.send("GET", path, timeout=self.timeout + wait)
+        response = yield from self.send("GET", path, timeout=self.timeout + wait, is_long_poll=wait > 0)
         return read_response(response, required_field)
 
     def retry(self, attempt: Callable[[], Operation[T]], forever: bool = False) -> Operation[T]:
