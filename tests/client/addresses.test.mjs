@@ -100,9 +100,9 @@ describe("the client's addresses", () => {
     const client = connect(t, proxy, { transport: "sse" });
     await record(client, "s").isIn("live");
 
-    await assert.rejects(client.publish("s", 1), { code: "http-404" });
+    await assert.rejects(client.read("s"), { code: "http-404" });
 
-    assert.deepEqual(proxy.asked, ["GET /events", "POST /streams/s/events"]);
+    assert.deepEqual(proxy.asked, ["GET /events", "GET /streams/s/events"]);
   });
 
   it("are the same where a wrapper makes each answer anew", async (t) => {

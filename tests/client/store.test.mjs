@@ -9,6 +9,7 @@ import { createStreamStore } from "../../web/client/dist/store.js";
 import { connect } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
 import { assertDense, at, call, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { renewEpochs } from "../support/restore.mjs";
 import { until } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
@@ -233,6 +234,20 @@ describe("a store of a gateway's stream", () => {
     assert.deepEqual([numbers(trimmed), trimmed.gap.reason, trimmed.gap.oldestAvailable, trimmed.isTruncated], [[4, 5], "trimmed", 4, undefined]);
     assert.deepEqual([numbers(deleted), deleted.gap.deleted], [[], true]);
     assert.deepEqual([numbers(future), future.gap], [[], undefined]);
+  });
+
+  it("reloads a short list from its start after a gap, unless it has a gap policy", async (t) => {
+    await fill(gateway, "restored", 300);
+    const client = connect(t, gateway);
+    const starts = [{ last: 20 }, {}, { since: "-1h", max: 500 }, { last: 20, gap: "oldest" }, { after: 290 }];
+    const lists = starts.map((start) => listen(t, createStreamStore("restored", { client, ...start })));
+    await until(() => lists.every(({ last }) => last().state === "live"), "the lists");
+
+    await renewEpochs(gateway);
+
+    await until(() => lists.every(({ last }) => last().gap && last().state === "live"), "the lists after the gap");
+    assert.equal(`${lists.map(({ last }) => last().events.length)}`, "20,100,300,300,300");
+    assert.ok(lists.every(({ last }) => !last().error && last().gap.reason === "epoch"));
   });
 
   it("says why older events do not come", async (t) => {

@@ -8,16 +8,22 @@ import { buffer } from "node:stream/consumers";
 
 /**
  * Returns the proxy's URL. `websocket` is "forward", "refuse", "swallow" (no frame passes after the handshake) or "close"
- * (after the handshake). With `buffers`, the proxy forwards nothing of a response until it is complete.
+ * (after the handshake). With `buffers`, the proxy forwards nothing of a response until it is complete. If
+ * `errorStatus` returns a status for a request, the proxy responds with a page of its own.
  */
-export async function startCompanyProxy(t, gateway, { websocket = "forward", buffers = false } = {}) {
+export async function startCompanyProxy(t, gateway, { websocket = "forward", buffers = false, errorStatus = () => {} } = {}) {
   const sockets = new Set();
-  const server = http.createServer((request, response) => forwardRequest(gateway, request, response, buffers));
+  const server = http.createServer((request, response) => {
+    const status = errorStatus(request);
+    if (status) response.writeHead(status, { "Content-Type": "text/html" }).end("<h1>Back shortly</h1>\n");
+    else forwardRequest(gateway, request, response, buffers);
+  });
   server.keepAliveTimeout = 0; // Closing an idle connection would race with the next request.
   server.on("connection", (socket) => sockets.add(socket.on("close", () => sockets.delete(socket))));
   server.on("upgrade", (request, socket) => {
     socket.on("error", () => {});
-    if (websocket === "refuse") socket.end("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n");
+    const status = errorStatus(request) || (websocket === "refuse" && 403);
+    if (status) socket.end(`HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nContent-Length: 0\r\n\r\n`);
     else forwardUpgrade(gateway, request, socket, websocket);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

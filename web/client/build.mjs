@@ -2,8 +2,10 @@
 // react.js are entry points of their own beside it. dist/worker.js is for pages that share a connection; it has all that
 // it needs, and is loaded once for all of them.
 
+import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { minify } from "terser";
 import { uplotPlugin } from "./uplot_plugin.mjs";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
@@ -18,10 +20,28 @@ const settings = {
 
 export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
+  await shrink(`${folder}dist/index.js`);
   await buildExtras("esm", ".js");
   await buildServedCollection();
   await buildChart("chart", "./index.js");
   await buildChart("served/chart", "./client.js");
+}
+
+/** Frequent properties that neither the API, the protocol nor another bundle uses. */
+const internalProperties =
+  /^(subscriptions|requests|addresses|allowance|progress|is(Answered|Accepted)|wasAccepted|tokenCalls|sentWith)$/;
+
+/** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
+async function shrink(path) {
+  const { code, map } = await minify(readFileSync(path, "utf8"), {
+    module: true,
+    ecma: 2020,
+    compress: { inline: 1, sequences: false },
+    mangle: { properties: { regex: internalProperties, builtins: true } },
+    sourceMap: { content: readFileSync(`${path}.map`, "utf8"), url: "index.js.map" },
+  });
+  writeFileSync(path, code);
+  writeFileSync(`${path}.map`, map);
 }
 
 /** The same for programs that load it by require(). Only the npm package has it. */

@@ -1,7 +1,9 @@
 import { callOut } from "./callout.js";
 import type { Connection } from "./connection.js";
 import { ConnectionSet } from "./connection_set.js";
+import type { Token } from "./credentials.js";
 import { StreamldError } from "./errors.js";
+import { judgeFailure } from "./failures.js";
 import { Http } from "./http.js";
 import { readEvents, readMatching } from "./pages.js";
 import { PatternReader } from "./pattern_reader.js";
@@ -37,7 +39,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./types.js";
-import { deleteStream, listRules, ruleUrl, streamUrl } from "./upkeep.js";
+import { deleteStream, listRules, ruleName, ruleUrl, streamUrl } from "./upkeep.js";
 import { type Answer, toJson } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
@@ -49,12 +51,18 @@ export function createClient<Streams extends object = AnyStreams>(
   return new StreamldClient(options) as Client as Required<Client<Streams>>;
 }
 
+/** Returns what a publish has to wait for, so that these subscriptions receive it. */
+const hold = (readers: Reader[]) =>
+  readers[0] && Promise.all(readers.map((reader) => reader.waitForStart()));
+
 class StreamldClient implements Required<Client>, Carrier {
   readonly #settings: Settings;
   readonly #connections: ConnectionSet;
   readonly #main: Connection;
   /** Until they are over: one that is full, or behind a gap, is on no connection. */
   readonly #readers = new Set<Reader>();
+  /** The names of each pending call that makes plain requests. */
+  readonly #calls = new Set<readonly string[]>();
   readonly #listeners = new Set<(status: ConnectionStatus) => void>();
   readonly #over = new AbortController();
   readonly #name = `${Date.now().toString(36)}-${Math.random().toString(36).slice(2)}`;
@@ -62,7 +70,17 @@ class StreamldClient implements Required<Client>, Carrier {
   #told: ConnectionStatus | undefined;
 
   constructor(options: ClientOptions) {
-    this.#settings = settingsOf(options);
+    this.#settings = settingsOf(options, {
+      names: () => [
+        ...[...this.#readers].map(({ name }) => name),
+        ...[...this.#calls].flat(),
+        ...this.#main.requests.names,
+      ],
+      onToken: (token) => {
+        for (const connection of this.#connections.all) connection.setToken(token);
+      },
+      closed: this.#over.signal,
+    });
     this.#connections = new ConnectionSet(this.#settings, () => this.#tellStatus());
     this.#main = this.#connections.main;
     this.#watchSurroundings();
@@ -82,15 +100,17 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   read(stream: string, options: ReadOptions = {}): Promise<ReadResult> {
-    return this.#ask((http) => readEvents(http, stream, options));
+    return this.#ask([stream], (http) => readEvents(http, stream, options));
   }
 
   readMatching<Payload = unknown>(match: string, options: PatternReadOptions = {}) {
-    return this.#ask((http) => readMatching(http, match, options)) as Promise<PatternPage<Payload>>;
+    return this.#ask([match], (http) => readMatching(http, match, options)) as Promise<
+      PatternPage<Payload>
+    >;
   }
 
   async sync(stream: string, { signal }: Pick<ReadOptions, "signal"> = {}): Promise<number> {
-    const info = await this.#ask((http) =>
+    const info = await this.#ask([stream], (http) =>
       http.ask<{ head: number }>(`${streamUrl(http, stream)}?sync=true`, signal),
     );
     return info.head;
@@ -105,24 +125,26 @@ class StreamldClient implements Required<Client>, Carrier {
     return { stream, sequence, replayed };
   }
 
-  publishMany(
+  async publishMany(
     events: Iterable<AddressedEvent>,
     { idempotencyKey = this.#newKey(), signal }: PublishManyOptions = {},
   ) {
+    this.#requireUrl();
     return publishMany(events, idempotencyKey, {
-      ask: (work) => this.#ask(work),
-      retry: this.#settings.retry,
+      ask: (streams, work) => this.#ask(streams, work),
+      hold: (streams) => hold(this.#startingOn(streams)),
+      settings: this.#settings,
       signals: [signal, this.#over.signal],
     });
   }
 
   publishEach(stream: string, source: PublishSource, options: PublishEachOptions = {}) {
-    // The request cannot be repeated, so it must not use a cached token that may have expired.
-    this.#settings.credentials.forget();
-    return this.#ask(
-      (http) => publishEach(http, stream, source, options, this.#over.signal),
-      false,
-    );
+    const started = hold(this.#startingOn([stream]));
+    const publish = async (http: Http) => {
+      await started;
+      return publishEach(http, stream, source, options, this.#over.signal);
+    };
+    return this.#ask([stream], publish, false);
   }
 
   async closeStream(
@@ -140,7 +162,7 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   async deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
-    const existed = await this.#ask((http) => deleteStream(http, stream, options));
+    const existed = await this.#ask([stream], (http) => deleteStream(http, stream, options));
     this.#main.requests.forgetPresence(stream);
     return existed;
   }
@@ -148,20 +170,24 @@ class StreamldClient implements Required<Client>, Carrier {
   async setRetention(target: RetentionTarget, retention: Retention): Promise<void> {
     const headers = { "Content-Type": "application/json" };
     const put = { method: "PUT", headers, body: JSON.stringify(retention) };
-    await this.#ask((http) => http.ask(ruleUrl(http, target), undefined, put));
+    await this.#ask([ruleName(target)], (http) => http.ask(ruleUrl(http, target), undefined, put));
   }
 
   removeRetention(target: RetentionTarget): Promise<void> {
-    return this.#ask((http) => http.ask(ruleUrl(http, target), undefined, { method: "DELETE" }));
+    return this.#ask([ruleName(target)], (http) =>
+      http.ask(ruleUrl(http, target), undefined, { method: "DELETE" }),
+    );
   }
 
   async getRetention(stream: string): Promise<RetentionRule | undefined> {
-    const rule = await this.#ask((http) => http.ask<RetentionRule>(ruleUrl(http, stream)));
+    const rule = await this.#ask([stream], (http) =>
+      http.ask<RetentionRule>(ruleUrl(http, stream)),
+    );
     return "source" in rule ? rule : undefined;
   }
 
   listRetention(): Promise<RetentionRule[]> {
-    return this.#ask(listRules);
+    return this.#ask([], listRules);
   }
 
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
@@ -176,6 +202,10 @@ class StreamldClient implements Required<Client>, Carrier {
     const request = { "@type": "SaveOffset", match, consumer, position } as const;
     const saved = (await this.#main.requests.send(request)) as PositionSaved;
     return { position: saved.position, advanced: saved.advanced };
+  }
+
+  async renewToken(): Promise<void> {
+    await this.#settings.credentials.newerThan();
   }
 
   /** That of the first connection with something to do; there is seldom another. */
@@ -209,34 +239,52 @@ class StreamldClient implements Required<Client>, Carrier {
     const forget = () => this.#readers.delete(reader);
     this.#readers.add(reader);
     reader.over.then(forget, forget);
+    reader.tokenCalls = this.#settings.credentials.calls;
     if (signal?.aborted) reader.close();
     else this.enter(reader);
     return reader;
   }
 
-  /** By plain requests; once more with a new token where the old one is refused. */
-  async #ask<Result>(work: (http: Http) => Promise<Result>, canRepeat = true): Promise<Result> {
+  /** Makes plain requests, and repeats them once if a new token can help. */
+  async #ask<Result>(
+    names: readonly string[],
+    work: (http: Http) => Promise<Result>,
+    canRepeat = true,
+  ): Promise<Result> {
     this.#throwIfUnusable();
     const { credentials } = this.#settings;
-    const http = new Http(this.#settings);
-    http.token = await credentials.current();
+    const { calls, canRenew } = credentials;
+    const attempt = ({ text }: Token) => work(new Http(this.#settings, text));
+    this.#calls.add(names);
     try {
-      return await work(http);
-    } catch (error) {
-      if ((error as StreamldError).code !== "unauthorized" || !credentials.canRenew) throw error;
-      credentials.forget();
-      // After a logout has closed the client, its token function can return the next user's token.
-      if (!canRepeat || this.#over.signal.aborted) throw error;
-      http.token = await credentials.current();
-      return work(http);
+      // A request that cannot be repeated must not use a cached token, which may have expired.
+      const token = await (canRepeat ? credentials.current(names) : credentials.newerThan());
+      return await attempt(token).catch(async (error: StreamldError) => {
+        const hasOldToken = token.call <= calls;
+        if (judgeFailure(`${error?.code}`, { canRenew, hasOldToken }) !== "renew") throw error;
+        const isRejected = error.code === "unauthorized";
+        if (isRejected) credentials.discard(token);
+        if (!canRepeat || this.#over.signal.aborted) throw error;
+        const renewal = credentials.newerThan(Math.max(calls, token.call));
+        const next = await (isRejected ? renewal : renewal.catch(() => token));
+        if (next.text === token.text) throw error;
+        return attempt(next);
+      });
+    } finally {
+      this.#calls.delete(names);
     }
+  }
+
+  /** The subscriptions that could miss a publish to one of these streams. */
+  #startingOn(streams: readonly string[]): Reader[] {
+    return [...this.#readers].filter((reader) => reader.couldMiss(streams));
   }
 
   #newKey(): string {
     return `${this.#name}-${++this.#published}`;
   }
 
-  #write(stream: string, payload: string | undefined, options: PublishOptions) {
+  async #write(stream: string, payload: string | undefined, options: PublishOptions) {
     this.#requireUrl();
     const { signal, close, idempotencyKey = this.#newKey(), ...rest } = options;
     if (rest.untilDisconnect && (rest.key === undefined || rest.ttl !== undefined))
@@ -245,10 +293,15 @@ class StreamldClient implements Required<Client>, Carrier {
     const end = close && { close };
     // A replayed publish would not tie the key to the new connection.
     const once = !rest.untilDisconnect && { idempotencyKey };
-    return this.#main.requests.send(
+    const starting = this.#startingOn([stream]);
+    const published = (await this.#main.requests.send(
       { "@type": "Publish", stream, payload, ...rest, ...end, ...once },
       signal,
-    ) as Promise<Told<"Published">>;
+      hold(starting),
+    )) as Told<"Published">;
+    if (published.sequence && !published.replayed)
+      for (const reader of starting) reader.startAt(stream, published.sequence);
+    return published;
   }
 
   #tellStatus(): void {

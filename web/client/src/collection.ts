@@ -1,9 +1,8 @@
 // A stream or pattern as a keyed table, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
-import { callOut } from "./callout.js";
+import { ExternalStore } from "./external_store.js";
 import { withStale } from "./incomplete.js";
 import { Mirror } from "./mirror.js";
-import { lingering, noticeEvery } from "./pace.js";
 import { locateRow } from "./row_id.js";
 import { type RowChange, RowSnapshots } from "./row_snapshots.js";
 import { pageClient } from "./store.js";
@@ -102,62 +101,40 @@ export function createStreamCollection<Row = unknown>(
 /** With more pending changes than this, listeners hear of their results once per frame. */
 const immediateResultsMax = 16;
 
-class Collection<Row> implements StreamCollection<Row> {
+class Collection<Row>
+  extends ExternalStore<CollectionView<Row>, CollectionClient>
+  implements StreamCollection<Row>
+{
   readonly #source: TableSource;
   readonly #options: CollectionOptions;
-  readonly #listeners = new Set<() => void>();
   /** Oldest first. */
   readonly #changes = new Set<RowChange<Row>>();
   #mirror: Mirror<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
   #stored: RowSnapshots<Row> | undefined;
   #losses: Incomplete;
-  /** The client that has read the rows. */
-  #readBy: CollectionClient | undefined;
   #error: Error | undefined;
-  #view: CollectionView<Row>;
-  #notice: ReturnType<typeof setTimeout> | undefined;
-  #rest: ReturnType<typeof setTimeout> | undefined;
+  protected view: CollectionView<Row>;
 
   constructor(source: TableSource, options: CollectionOptions) {
+    super();
     this.#source = source;
     this.#options = options;
-    this.#view = this.#look();
+    this.view = this.#look();
   }
 
-  get #client() {
+  protected get client() {
     return this.#options.client ?? pageClient();
   }
 
-  // Bound to the collection, since frameworks take them off it.
-
-  readonly getSnapshot = (): CollectionView<Row> => {
-    // React renders a snapshot before it subscribes.
-    if (this.#listeners.size === 0) this.#forgetPreviousUser();
-    return this.#view;
-  };
-
-  readonly subscribe = (listener: (view: CollectionView<Row>) => void): (() => void) => {
-    const tell = () => callOut(listener, this.#view);
-    this.#listeners.add(tell);
-    clearTimeout(this.#rest);
-    this.#forgetPreviousUser();
-    if (!this.#mirror || this.#mirror.state === "closed") this.#open();
-    tell();
-    return () => {
-      if (this.#listeners.delete(tell) && this.#listeners.size === 0)
-        this.#rest = setTimeout(() => this.#mirror?.close(), lingering);
-    };
-  };
-
   readonly set = ((id: string, row: Row, options?: SetOptions) =>
     this.#change(id, row, options, (stream, key) =>
-      this.#client.publish(stream, row, { ...options, key }),
+      this.client.publish(stream, row, { ...options, key }),
     )) as StreamCollection<Row>["set"];
 
   readonly remove = ((id: string, options?: ChangeOptions) =>
     this.#change(id, undefined, options, (stream, key) =>
-      this.#client.deleteKey(stream, key, options),
+      this.client.deleteKey(stream, key, options),
     )) as StreamCollection<Row>["remove"];
 
   async #change(
@@ -172,10 +149,10 @@ class Collection<Row> implements StreamCollection<Row> {
     if (write) signal?.throwIfAborted();
     const change = { key: id, after: row };
     this.#changes.add(change);
-    this.#tell();
+    this.notify();
     try {
       if (write) await write();
-      const written = await (published ?? locateWrite(this.#client, stream, signal));
+      const written = await (published ?? locateWrite(this.client, stream, signal));
       await this.#mirror?.reach(written);
       // An earlier change of the row can take longer, and must not become visible again.
       for (const earlier of this.#changes)
@@ -184,40 +161,43 @@ class Collection<Row> implements StreamCollection<Row> {
     } finally {
       this.#changes.delete(change);
       if (this.#changes.size > immediateResultsMax) {
-        this.#view = this.#look(this.#view);
-        this.#tellSoon();
+        this.view = this.#look(this.view);
+        this.notifySoon();
       } else {
-        this.#tell();
+        this.notify();
       }
     }
   }
 
-  /** A new default client can belong to another user. */
-  #forgetPreviousUser(): void {
-    if (!this.#readBy || this.#readBy === this.#client) return;
-    this.#readBy = this.#stored = this.#losses = undefined;
+  protected clear(): void {
+    this.#stored = this.#losses = undefined;
     this.#changes.clear();
-    this.#view = this.#look();
+    this.view = this.#look();
   }
 
-  #open(): void {
+  protected stop(): void {
+    this.#mirror?.close();
+  }
+
+  protected start(): void {
+    if (this.#mirror && this.#mirror.state !== "closed") return;
     const onError = (error: unknown) => {
       this.#error = error as Error;
-      this.#tellSoon();
+      this.notifySoon();
     };
-    if (this.#mirror) this.#tellSoon();
+    if (this.#mirror) this.notifySoon();
     this.#error = undefined;
     try {
-      this.#readBy = this.#client;
-      this.#mirror = new Mirror<Row>(this.#readBy, this.#source, this.#options, {
+      this.readBy = this.client;
+      this.#mirror = new Mirror<Row>(this.readBy, this.#source, this.#options, {
         onChanges: (changes) => {
           const rows = this.#mirror?.rows;
           this.#losses = this.#mirror?.losses;
           if (rows === this.#stored?.table) this.#stored?.record(changes);
           else this.#stored = rows && new RowSnapshots(rows);
-          this.#tellSoon();
+          this.notifySoon();
         },
-        onState: () => this.#tellSoon(),
+        onState: () => this.notifySoon(),
         onError,
       });
     } catch (error) {
@@ -225,15 +205,8 @@ class Collection<Row> implements StreamCollection<Row> {
     }
   }
 
-  #tellSoon(): void {
-    this.#notice ??= setTimeout(() => this.#tell(), noticeEvery);
-  }
-
-  #tell(): void {
-    clearTimeout(this.#notice);
-    this.#notice = undefined;
-    this.#view = this.#look(this.#view);
-    for (const tell of this.#listeners) tell();
+  protected nextView(): CollectionView<Row> {
+    return this.#look(this.view);
   }
 
   #look(previous?: CollectionView<Row>): CollectionView<Row> {

@@ -1,6 +1,7 @@
 import { retryDelay } from "./backoff.js";
-import { renewalDelay } from "./credentials.js";
+import { renewalDelay, type Token } from "./credentials.js";
 import { explain, StreamldError } from "./errors.js";
+import { judgeFailure } from "./failures.js";
 import { isFromProxy } from "./http.js";
 import type { Link, LinkEnd } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
@@ -56,9 +57,8 @@ export class Connection {
   constructor(settings: Settings, onStatus: () => void, onLive: TrafficHost["onLive"]) {
     this.#settings = settings;
     this.#onStatus = onStatus;
-    this.#traffic = new Traffic({
-      retryLater: (failures, act) =>
-        this.#after(Symbol(), retryDelay(failures, settings.retry), act),
+    this.#traffic = new Traffic(settings, {
+      retryLater: (failures, act, reason) => this.#retryLater(failures, act, reason),
       onLoad: (isIdle) => (isIdle ? this.#rest() : this.#start()),
       onFault: (reason) => this.#lose({ reason }),
       onLive,
@@ -71,11 +71,20 @@ export class Connection {
   wake(): void {
     const { state } = this.status;
     this.#link?.wake?.();
-    if (!this.#link && (state === "waiting" || state === "offline")) this.#connect();
+    if (!this.#link?.wake && (state === "waiting" || state === "offline")) this.#connect();
     else if (this.#link?.probe && this.#heardAt) {
       this.#link.probe();
       this.#expectResponse(watchEvery);
     }
+  }
+
+  /** Gives the client's new token to the link, if one is ready. */
+  setToken(token: Token): void {
+    const previous = this.#traffic.token;
+    if (!previous) return;
+    if (token.text !== previous.text) this.#authenticate(token.text);
+    this.#renewLater(token);
+    this.#traffic.resume(token);
   }
 
   /** Without an error the user wanted it so. */
@@ -148,7 +157,7 @@ export class Connection {
       this.#link = open({
         canFallBack,
         allowance: this.#allowance,
-        onReady: () => this.#begin(token),
+        onReady: () => this.#begin(this.#settings.credentials.token ?? token),
         onAlive: () => attempt === this.#attempt && this.#hear(),
         onMessage: (message, size) => {
           mayBeBlocked = false;
@@ -161,14 +170,15 @@ export class Connection {
     }
   }
 
-  #begin(token: string | undefined): void {
+  #begin(token: Token): void {
     const isWebSocket = this.#transport === "websocket";
     // A ticket authorizes no other request.
     this.#ranges = isWebSocket && !this.#settings.ticket ? new Ranges(this.#settings) : undefined;
     // The first response must not wait for a large publish or for the store.
-    if (token !== undefined) this.#authenticate(token);
+    if (token.text !== undefined) this.#authenticate(token.text);
     else if (isWebSocket) this.#link?.probe?.();
-    this.#traffic.begin((message) => this.#link?.send(message), this.#ranges);
+    this.#renewLater(token);
+    this.#traffic.begin(this.#link, token, this.#ranges);
     if (usesHttp(this.#transport)) this.#renewPresenceLater();
   }
 
@@ -209,25 +219,48 @@ export class Connection {
     this.#after("presence", presenceRenewalMs, renew, startRenewalTimer);
   }
 
-  /** Shows the token, and the next one before it expires. */
   #authenticate(token: string | undefined): void {
-    const { credentials } = this.#settings;
     this.#link?.send({ "@type": "Authenticate", token, ref: 0 });
     if (this.#ranges) this.#ranges.token = token;
-    const delay = credentials.canRenew && renewalDelay(token, Date.now());
-    if (delay) this.#after("renewal", delay, () => this.#renewToken(), startRenewalTimer);
   }
 
-  async #renewToken(): Promise<void> {
+  /** The timers of all connections share one call. After a failure, the remaining lifetime sets the next delay. */
+  #renewLater(token: Token): void {
     const { credentials } = this.#settings;
-    const attempt = this.#attempt;
-    credentials.forget();
-    try {
-      const token = await credentials.current();
-      if (attempt === this.#attempt) this.#authenticate(token);
-    } catch {
-      // The old one is good for a while; when it is refused, there is another try.
+    const delay = credentials.canRenew && renewalDelay(token.text, Date.now());
+    const renew = () =>
+      credentials
+        .newerThan(token.call)
+        .catch(() => token === this.#traffic.token && this.#renewLater(token));
+    if (delay) this.#after("renewal", delay, renew, startRenewalTimer);
+    else this.#cancel("renewal");
+  }
+
+  /** The shared worker asks again if it gets no reply. */
+  #sendTokenToWorker(refused: string | undefined): void {
+    const { credentials } = this.#settings;
+    const { token, link } = this.#traffic;
+    if (refused === token?.text && !credentials.canRenew) {
+      this.#lose({ reason: "the gateway refused the token", isRefused: true });
+      return;
     }
+    if (refused === token?.text) credentials.discard(token);
+    credentials.current().then(
+      ({ text }) => link === this.#link && this.#authenticate(text),
+      () => {},
+    );
+  }
+
+  /** One subscription or request has failed, but the link stays. */
+  #retryLater(failures: number, act: () => void, reason?: string): void {
+    const delay = retryDelay(failures, this.#settings.retry);
+    this.#after(Symbol(), delay, act);
+    if (!reason) return;
+    const isStalled = usesHttp(this.#transport) && this.subscriptions.areAll("connecting");
+    this.#tell({
+      ...(isStalled ? { state: "waiting", retryAt: Date.now() + delay } : this.status),
+      reason,
+    });
   }
 
   #hear(): void {
@@ -267,8 +300,7 @@ export class Connection {
       this.#failures = 0;
       this.#wasAdmitted = true;
     }
-    if (this.status.state === "connecting" && this.#provesTransport(message))
-      this.#tellTransport("open");
+    if (this.status.state !== "open" && this.#provesTransport(message)) this.#tellTransport("open");
     if (this.#link) this.#dispatch(message, size); // A status listener may have closed the client.
   }
 
@@ -283,9 +315,7 @@ export class Connection {
   #dispatch(message: ServerMessage, size: number): void {
     const { "@type": type } = message;
     if (type === "Status") this.#tell(message.status);
-    else if (type === "TokenWanted" && this.#settings.credentials.isOnly(message.refused))
-      this.#lose({ reason: "the gateway refused the token", isRefused: true });
-    else if (type === "TokenWanted") void this.#renewToken();
+    else if (type === "TokenWanted") this.#sendTokenToWorker(message.refused);
     else if (type === "Error" && this.#isRefusal(message))
       this.#lose({ reason: message.detail, isRefused: true });
     else this.#traffic.take(message, size);
@@ -301,11 +331,12 @@ export class Connection {
   #lose(end: LinkEnd): void {
     const next = this.#shouldFallBack(end) && this.#nextTransport;
     if (end.isTimeout && !next) this.#allowance.grow();
+    if (end.isRefused) this.#settings.credentials.discard(this.#traffic.token);
     this.#shut();
     if (end.isRefused) this.#settings.onRefused?.(end.reason);
     if (this.status.state === "closed") return; // A callback has closed the client.
     if (end.isTooLarge) this.requests.refuseLargest();
-    if (end.isRefused && !this.#dropCredential())
+    if (end.isRefused && judgeFailure("unauthorized", { canRenew: this.#canRenew }) === "fail")
       this.close(new StreamldError("unauthorized", end.reason));
     else if (this.#traffic.isIdle) this.#tell({ state: "idle" });
     else if (next) void this.#open(next);
@@ -319,10 +350,9 @@ export class Connection {
     return mayBeBlocked && !hasReachedGateway && !isProven;
   }
 
-  /** Forgets the credential that the gateway has refused. Returns false if the next attempt would have the same one. */
-  #dropCredential(): boolean {
+  /** False if the next attempt would have the same credential. */
+  get #canRenew(): boolean {
     const { credentials, ticket } = this.#settings;
-    credentials.forget();
     // A browser sends its cookie only when it connects, and may have a newer one by now.
     const mayHaveNewCookie = !credentials.exist && this.#wasAdmitted;
     return credentials.canRenew || ticket !== undefined || mayHaveNewCookie;

@@ -1,4 +1,4 @@
-import { withTimeout } from "./timers.js";
+import { nextTask, withTimeout } from "./timers.js";
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
@@ -7,50 +7,103 @@ const tokenTimeout = 30_000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
 
-/** The token in use, and where the next one comes from. */
+export interface Token {
+  readonly text: string | undefined;
+  /** The number of the call that returned it. A constant token is never outdated, so it has Infinity. */
+  readonly call: number;
+  /** The streams and patterns that `authorize` was asked for. */
+  readonly names?: ReadonlySet<string> | undefined;
+}
+
+export interface CredentialsHost {
+  /** The streams and patterns of all open subscriptions, presence keys and pending calls. */
+  names(): string[];
+  onToken(token: Token): void;
+  /** After a logout has closed the client, its token function can return the next user's token. */
+  readonly closed: AbortSignal;
+}
+
+/** False if `authorize` has yet to be asked for one of the names. */
+export const covers = (token: Pick<Token, "names">, names: readonly string[]): boolean =>
+  names.every((name) => token.names?.has(name) ?? true);
+
+/** The current token of a client. One call of the token function runs at a time. */
 export class Credentials {
-  readonly #source: ClientOptions["token"];
-  #token: Promise<string | null | undefined> | undefined;
+  token: Token | undefined;
+  /** The number of calls that have started. */
+  calls = 0;
+  readonly exist: boolean;
+  readonly canRenew: boolean;
+  readonly #options: Pick<ClientOptions, "token" | "authorize">;
+  readonly #host: CredentialsHost;
+  #running: (Pick<Token, "names"> & { readonly result: Promise<Token> }) | undefined;
+  #next: Promise<Token> | undefined;
 
-  constructor(source: ClientOptions["token"]) {
-    this.#source = source;
-  }
-
-  get exist(): boolean {
-    return this.#source !== undefined;
-  }
-
-  /** False where another try could only show the same token again. */
-  get canRenew(): boolean {
-    return typeof this.#source === "function";
-  }
-
-  /** True if the client has this token, and cannot get another. */
-  isOnly(token: string | undefined): boolean {
-    return typeof this.#source === "string" && token === this.#source.trim();
-  }
-
-  async current(): Promise<string | undefined> {
-    const source = this.#source;
+  constructor(options: Pick<ClientOptions, "token" | "authorize">, host: CredentialsHost) {
+    const source = options.authorize ?? options.token;
+    this.#options = options;
+    this.#host = host;
+    this.exist = source !== undefined;
+    this.canRenew = typeof source === "function";
     // HTTP ignores the line break of a token that was read from a file, but a WebSocket message does not.
-    if (typeof source !== "function") return source?.trim();
-    this.#token ??= withTimeout(
-      tokenTimeout,
-      async () => source(),
-      () => Promise.reject(new Error("the token function timed out")),
-    );
-    try {
-      return (await this.#token)?.trim(); // Some SDKs return null after a logout.
-    } catch (error) {
-      this.#token = undefined;
-      throw error;
-    }
+    if (typeof source !== "function") this.token = { text: source?.trim(), call: Infinity };
   }
 
-  /** The next call of current() fetches a new one. */
-  forget(): void {
-    this.#token = undefined;
+  /** Returns a token for these names, from the cache if possible. */
+  async current(names: readonly string[] = []): Promise<Token> {
+    if (this.token && covers(this.token, names)) return this.token;
+    return this.#running && covers(this.#running, names) ? this.#running.result : this.newerThan();
   }
+
+  /** Returns a token from a later call than this one. By default, that call has not started yet. */
+  async newerThan(call = this.calls): Promise<Token> {
+    if (this.token && this.token.call > call) return this.token;
+    if (this.#running && this.calls > call) return this.#running.result;
+    // Waiting for the next task lets all subscriptions of one rendering share a call.
+    this.#next ??= Promise.allSettled([this.#running?.result])
+      .then(nextTask)
+      .then(() => this.#call());
+    return this.#next;
+  }
+
+  /** Forgets a token that the gateway has rejected, unless it has been replaced or cannot be. */
+  discard(token: Token | undefined): void {
+    if (this.canRenew && token === this.token) this.token = undefined;
+  }
+
+  #call(): Promise<Token> {
+    const { token, authorize } = this.#options;
+    this.#next = undefined;
+    this.#host.closed.throwIfAborted();
+    const call = ++this.calls;
+    const names = authorize && new Set(this.#host.names().sort());
+    const result = fetchToken(names ? () => authorize([...names]) : token)
+      .finally(() => {
+        this.#running = undefined;
+      })
+      .then((text) => {
+        this.#host.closed.throwIfAborted();
+        const fetched = { text, call, names };
+        this.token = fetched;
+        this.#host.onToken(fetched);
+        return fetched;
+      });
+    this.#running = { names, result };
+    return result;
+  }
+}
+
+/** Rejects if a token function throws, takes too long, or returns something else than a token, such as an error page. */
+export async function fetchToken(source: ClientOptions["token"]): Promise<string | undefined> {
+  if (typeof source !== "function") return source;
+  const result = await withTimeout(
+    tokenTimeout,
+    async () => source(),
+    () => Promise.reject(new Error("the token function timed out")),
+  );
+  const text = result?.trim?.() ?? result ?? undefined; // Some SDKs return null after a logout.
+  if (/^[!-~]{0,16384}$/.test(text ?? "")) return text;
+  throw new Error("the token function did not return a token");
 }
 
 /**

@@ -58,8 +58,3 @@ export const explain = (reason: string, gateway: string, page = ""): string =>
 
 export const reasonOf = (error: unknown): string =>
   error instanceof TypeError ? unreachable : (error as Error).message;
-
-const passing = ["store-unavailable", "shutting-down", "too-many-requests"];
-
-/** True if the error is temporary, so that the same request can be retried later. */
-export const willPass = (code: string): boolean => passing.includes(code);

@@ -80,6 +80,17 @@ export class EventStreams {
     }
   }
 
+  /** A response keeps the permissions of its token, so a new token needs new responses. */
+  reopen(): void {
+    for (const { streams } of [...this.#feeds]) {
+      const [first] = streams.values();
+      const match = first?.asked.match;
+      // Only the reader knows where a pattern continues.
+      if (match === undefined) this.#gatherSoon();
+      else this.#host.onMessage({ "@type": "PollDue", match }, 0);
+    }
+  }
+
   close(): void {
     clearTimeout(this.#gathering);
     this.#watch();

@@ -1,5 +1,6 @@
 import type { Addresses } from "./addresses.js";
 import { GapError, reasonOf, StreamldError } from "./errors.js";
+import { isProxyError } from "./failures.js";
 import type { Parse } from "./link.js";
 import { withTimeout } from "./timers.js";
 import { type Refusal, type ServerMessage, toGap } from "./wire.js";
@@ -17,7 +18,8 @@ export class Http {
   readonly parse: Parse;
   readonly #fetch: typeof fetch;
 
-  constructor(settings: HttpSettings) {
+  constructor(settings: HttpSettings, token?: string) {
+    this.token = token;
     this.addresses = settings.addresses;
     this.parse = settings.parse;
     this.#fetch = settings.fetch;
@@ -100,14 +102,16 @@ export async function readRefusal(
   ref: number,
 ): Promise<Refusal & Pick<StreamldError, "stored" | "results">> {
   const { status, headers } = response;
-  if (!headers.get("Content-Type")?.startsWith("application/problem+json")) {
+  const hasProblem = headers.get("Content-Type")?.startsWith("application/problem+json");
+  const problem: Partial<Refusal> = hasProblem ? await response.json() : {};
+  // A proxy can use the same format with types of its own.
+  if (!problem.type?.startsWith("/problems/")) {
     const detail = `a proxy responded with HTTP status ${status}`;
     if (status >= 500) throw new Error(detail);
     return { "@type": "Error", type: `http-${status}`, detail, ref };
   }
-  const problem = (await response.json()) as Pick<Refusal, "type" | "detail" | "errors">;
   return {
-    ...problem,
+    ...(problem as Refusal),
     "@type": "Error",
     type: problem.type.replace("/problems/", ""),
     ref,
@@ -115,4 +119,4 @@ export async function readRefusal(
 }
 
 export const isFromProxy = (message: ServerMessage): boolean =>
-  message["@type"] === "Error" && message.type.startsWith("http-");
+  message["@type"] === "Error" && isProxyError(message.type);

@@ -18,6 +18,7 @@ export type HttpLinkHost = LinkEvents & EventStreamsHost & PollsHost;
 
 /** Translates the messages of a WebSocket to HTTP: SSE or polls for the subscriptions, and a request for each write. */
 export class HttpLink implements Link {
+  readonly isSerial = true;
   readonly #http: Http;
   readonly #events: HttpLinkHost;
   readonly #streams: EventStreams | Polls;
@@ -56,6 +57,7 @@ export class HttpLink implements Link {
         break;
       case "Authenticate":
         this.#http.token = message.token;
+        if (this.#streams instanceof EventStreams) this.#streams.reopen();
         break;
       default:
         // One after the other, so that events are stored in the order in which they were published.

@@ -1,9 +1,13 @@
+import type { Token } from "./credentials.js";
 import type { StreamldError } from "./errors.js";
-import type { ClientMessage, ServerMessage } from "./wire.js";
+import type { Circumstances } from "./failures.js";
+import type { ClientMessage, Refusal, ServerMessage } from "./wire.js";
 
 /** One way to the gateway, from its opening to its end. It moves messages, and knows nothing of what they mean. */
 export interface Link {
   send(message: ClientMessage): void;
+  /** True if the link makes one write at a time. */
+  readonly isSerial?: boolean;
   /** Asks for a response. A link without this method detects a dead connection itself. */
   probe?(): void;
   /** Where somebody else keeps the connection: it should be tried now. */
@@ -39,15 +43,32 @@ export interface LinkEvents {
   onEnd(end: LinkEnd): void;
 }
 
+/** A subscription or write that has been refused. */
+export interface Operation extends Pick<Circumstances, "isSubscription" | "wasAccepted" | "ageMs"> {
+  readonly sentWith: Token;
+  /** The number of calls of the token function that had started when the operation began. */
+  readonly tokenCalls: number;
+  /** The number of earlier refusals in a row. */
+  readonly failures: number;
+  repeat(): void;
+  fail(error: StreamldError): void;
+}
+
 /** A connection as its subscriptions and requests use it, across all of its links. */
 export interface Channel {
   /** Defined while a link is ready. */
-  readonly send: Link["send"] | undefined;
+  readonly link: Link | undefined;
+  /** The token of the link. Defined while a link is ready. */
+  readonly token: Token | undefined;
+  /** The number of calls of the token function that have started. */
+  readonly tokenCalls: number;
   /** Defined once the connection is closed permanently. */
   readonly ended: StreamldError | undefined;
   nextRef(): number;
   /** Reports that a subscription or request was added or removed. */
   onLoad(): void;
-  /** The end of the link cancels the retry, because the next link repeats everything. */
-  retryLater(failures: number, act: () => void): void;
+  /** Returns false if the name has to wait for a link, or for `authorize`. The channel calls `resume` afterwards. */
+  permits(name: string): boolean;
+  /** Repeats or fails the operation. The end of the link cancels this, because the next link repeats everything. */
+  recover(refusal: Refusal, operation: Operation): void;
 }

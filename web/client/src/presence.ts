@@ -36,6 +36,10 @@ export class Presence {
     return this.#keys.size === 0;
   }
 
+  get requests(): Publish[] {
+    return [...this.#keys.values()].map(({ request }) => request);
+  }
+
   /** Stops the retries of a renewal, which could otherwise overwrite this newer request. */
   supersede(request: Request): void {
     const key = this.#find(request);

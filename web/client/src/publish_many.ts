@@ -1,16 +1,23 @@
 // Publishes to many streams with POST /events. Every attempt has the same body and idempotency key.
 
-import { type Backoff, retryDelay } from "./backoff.js";
-import { type StreamldError, willPass } from "./errors.js";
+import { retryDelay } from "./backoff.js";
+import { StreamldError } from "./errors.js";
+import { judgeFailure } from "./failures.js";
 import type { Http } from "./http.js";
 import { uploadMs } from "./timeouts.js";
 import { withTimeout } from "./timers.js";
+import type { Settings } from "./transports.js";
 import type { AddressedEvent, PublishedBatch } from "./types.js";
 import { toJson } from "./wire.js";
 
 interface Attempts {
-  readonly ask: <Result>(work: (http: Http) => Promise<Result>) => Promise<Result>;
-  readonly retry: Backoff;
+  readonly ask: <Result>(
+    streams: string[],
+    work: (http: Http) => Promise<Result>,
+  ) => Promise<Result>;
+  /** Resolves when the client's subscriptions to these streams have started. */
+  readonly hold: (streams: string[]) => Promise<unknown> | undefined;
+  readonly settings: Settings;
   /** Each of these ends the call. */
   readonly signals: readonly (AbortSignal | undefined)[];
 }
@@ -18,14 +25,18 @@ interface Attempts {
 const attemptTimeout = 60_000;
 
 export async function publishMany(
-  events: Iterable<AddressedEvent>,
+  source: Iterable<AddressedEvent>,
   idempotencyKey: string,
-  { ask, retry, signals }: Attempts,
+  { ask, hold, settings, signals }: Attempts,
 ): Promise<PublishedBatch[]> {
-  const body = Array.from(events, ({ stream, ...fields }) => {
-    if (!stream) throw new TypeError("an event has no `stream`");
-    return toJson({ ...fields, streamId: stream }); // The gateway rejects unknown fields.
-  }).join("\n");
+  const events = [...source];
+  const streams = events.map(({ stream }) => stream);
+  const body = events
+    .map(({ stream, ...fields }) => {
+      if (!stream) throw new TypeError("an event has no `stream`");
+      return toJson({ ...fields, streamId: stream }); // The gateway rejects unknown fields.
+    })
+    .join("\n");
   if (!body) return [];
   // An invalid key must throw here, where it is not mistaken for a network error.
   const headers = new Headers({
@@ -33,17 +44,23 @@ export async function publishMany(
     "Idempotency-Key": idempotencyKey,
   });
   const post = { method: "POST", headers, body };
+  const begunAt = Date.now();
+  const started = hold(streams);
   const attempt = (signal: AbortSignal) =>
-    ask((http) =>
-      http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post),
-    ).catch((error: StreamldError) => {
-      if (error.code !== "unreachable" && !willPass(error.code)) throw error;
+    ask(streams, async (http) => {
+      await started;
+      return http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post);
+    }).catch((error) => {
+      // Other errors come from the token function.
+      const code = error instanceof StreamldError ? error.code : "unreachable";
+      const facts = { hasReachedGateway: !!settings.lastTransport, ageMs: Date.now() - begunAt };
+      if (judgeFailure(code, facts) !== "retry") throw error;
     });
   const forever = () => new Promise<void>(() => {});
   for (let failures = 0; ; failures++) {
     const timeout = attemptTimeout + uploadMs(body) * (failures + 1);
     const answer = await withTimeout(timeout, attempt, () => {}, signals);
     if (answer) return answer.results;
-    await withTimeout(retryDelay(failures, retry), forever, () => {}, signals);
+    await withTimeout(retryDelay(failures, settings.retry), forever, () => {}, signals);
   }
 }

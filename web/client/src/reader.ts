@@ -4,8 +4,10 @@ import type { LocalFilter } from "./local_filter.js";
 import {
   ask,
   askAlong,
+  begin,
   canAskAlong,
   firstPart,
+  isFromNow,
   join,
   nextStart,
   type Progress,
@@ -13,6 +15,7 @@ import {
   stall,
   stop,
 } from "./subscription_state.js";
+import { withTimeout } from "./timers.js";
 import type {
   EndReason,
   Incomplete,
@@ -30,6 +33,9 @@ import { type GapSignal, type News, type Start, type Subject, topicOf, type View
  */
 const eventsMax = 10_000;
 const sizeMax = 4 * 1024 * 1024;
+
+/** A publish waits at most this long for a subscription to start. That is enough to fall back to polling. */
+const startTimeoutMs = 20_000;
 
 /** Who connects subscriptions. */
 export interface Carrier {
@@ -51,6 +57,11 @@ type Entry<Position> = { readonly position: Position; readonly size: number } & 
 export abstract class Reader<Position = unknown> {
   readonly subject: Subject;
   readonly topic: string;
+  /** The name of the stream, or the pattern. */
+  readonly name: string;
+  /** The number of calls of the token function that had started when the subscription began. */
+  tokenCalls = 0;
+  wasAccepted = false;
   position: Position | undefined;
   hasEnded = false;
   stale = false;
@@ -68,6 +79,8 @@ export abstract class Reader<Position = unknown> {
   readonly #options: Options;
   readonly #carrier: Carrier;
   readonly #over = deferred<void>();
+  readonly #started = deferred<void>();
+  #hold: Promise<void> | undefined;
   readonly #begunAt = Date.now();
   #gap: GapSignal | undefined;
   #losses: Incomplete;
@@ -87,6 +100,7 @@ export abstract class Reader<Position = unknown> {
   constructor(subject: Subject, progress: Progress, options: Options, carrier: Carrier) {
     this.subject = subject;
     this.topic = topicOf(subject);
+    this.name = subject.match ?? this.topic;
     this.progress = progress;
     this.#options = options;
     this.view = viewOf(options);
@@ -94,8 +108,7 @@ export abstract class Reader<Position = unknown> {
     this.#carrier = carrier;
     this.#over.promise.catch((error) => {
       // An unhandled rejection would end programs in Node that lived with the silence.
-      if (options.onEvent && !this.#isIterated && !this.#isWatched)
-        report(subject.match ?? this.topic, error);
+      if (options.onEvent && !this.#isIterated && !this.#isWatched) report(this.name, error);
     });
     options.signal?.addEventListener("abort", this.#abort);
   }
@@ -116,6 +129,41 @@ export abstract class Reader<Position = unknown> {
   get closed(): Promise<void> {
     this.#isWatched = true;
     return this.over;
+  }
+
+  /** True if the subscription's start depends on when the gateway accepts it. A pattern is compared only by its prefix. */
+  couldMiss(streams: readonly string[]): boolean {
+    return (
+      !this.wasAccepted &&
+      this.progress.start.after === undefined &&
+      streams.some((one) =>
+        this.subject.match ? one.startsWith(this.name.replace(/\*.*/, "")) : one === this.name,
+      )
+    );
+  }
+
+  /** Resolves when the subscription is accepted or closed, or after a timeout that the first call starts. */
+  waitForStart(): Promise<void> {
+    this.#hold ??= withTimeout(
+      startTimeoutMs,
+      () => this.#started.promise,
+      () => {},
+    );
+    return this.#hold;
+  }
+
+  /** A publish has stopped waiting for this subscription. If that is for new events, it must start with this one. */
+  startAt(stream: string, sequence: number): void {
+    if (
+      stream !== this.topic ||
+      this.wasAccepted ||
+      this.state === "closed" ||
+      !isFromNow(this.progress.start)
+    )
+      return;
+    this.#carrier.leave(this);
+    this.progress = begin({ after: sequence - 1 });
+    this.#carrier.enter(this);
   }
 
   get nextStart(): Start {
@@ -302,6 +350,8 @@ export abstract class Reader<Position = unknown> {
     const before = this.state;
     if (before === "closed") return;
     this.progress = progress;
+    this.wasAccepted ||= progress.isAccepted;
+    if (this.wasAccepted || progress.state === "closed") this.#started.resolve();
     if (progress.state === "live") this.mayLoadInBulk = false;
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }

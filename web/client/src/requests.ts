@@ -1,27 +1,44 @@
-// The publishes and offsets of one connection. Each request is repeated on every link until it has a response.
+// The publishes and offsets of one connection. They are sent in order, and repeated on every link until they have a
+// response.
 
 import { type Deferred, deferred } from "./callout.js";
-import { StreamldError, willPass } from "./errors.js";
+import type { Token } from "./credentials.js";
+import { StreamldError } from "./errors.js";
+import { judgeFailure } from "./failures.js";
+import { isFromProxy } from "./http.js";
 import type { Channel } from "./link.js";
 import { isPresence, Presence } from "./presence.js";
-import type { Answer, Publish, Refusal, Request } from "./wire.js";
+import type { Answer, Publish, Refusal, Request, SaveOffset } from "./wire.js";
 
 interface Pending extends Deferred<Answer> {
   readonly request: Request;
-  tries: number;
+  readonly begunAt: number;
+  readonly tokenCalls: number;
+  failures: number;
+  /** Undefined while the request has yet to be sent on the current link. */
+  sentWith?: Token | undefined;
+  /** The request waits for subscriptions to start. */
+  isHeld: boolean;
+  /** The gateway could not serve the request, perhaps because of its stream, so later requests may overtake it. */
+  isSetAside?: boolean;
 }
+
+const nameOf = (request: Request): string =>
+  (request as SaveOffset).match ?? (request.stream as string);
 
 export class Requests {
   /** False once a key is tied to this connection, which must then end with its tab. */
   canShare = true;
   readonly #presence = new Presence({
-    pending: () => [...this.#requests.values()].map(({ request }) => request),
+    pending: () => this.#pending,
     send: (request, signal) => this.send(request, signal),
   });
   readonly #channel: Channel;
   readonly #requests = new Map<number, Pending>();
   /** The newest unanswered close request of each stream. */
   readonly #closes = new Map<string | undefined, Promise<void>>();
+  /** False if all requests have been sent with the current token, so that a new one need not wait for any of them. */
+  #hasQueue = false;
 
   constructor(channel: Channel) {
     this.#channel = channel;
@@ -37,15 +54,37 @@ export class Requests {
     return (oldest?.request as Publish | undefined)?.payload;
   }
 
+  get names(): string[] {
+    return [...this.#pending, ...this.#presence.requests].map(nameOf);
+  }
+
+  get #pending(): Request[] {
+    return [...this.#requests.values()].map(({ request }) => request);
+  }
+
   has(ref = 0): boolean {
     return this.#requests.has(ref);
   }
 
-  async send(request: Request, signal?: AbortSignal): Promise<Answer> {
+  /** With a `hold`, this request and the later ones wait until it resolves. */
+  async send(request: Request, signal?: AbortSignal, hold?: Promise<unknown>): Promise<Answer> {
     signal?.throwIfAborted();
     this.#presence.supersede(request);
     if (isPresence(request)) this.canShare = false;
-    const pending: Pending = { ...deferred<Answer>(), request, tries: 0 };
+    const pending: Pending = {
+      ...deferred<Answer>(),
+      request,
+      begunAt: Date.now(),
+      tokenCalls: this.#channel.tokenCalls,
+      failures: 0,
+      isHeld: !!hold,
+    };
+    // Requests whose holds end together are sent in one pass.
+    void hold
+      ?.then(() => {
+        pending.isHeld = false;
+      })
+      .then(() => this.#hasQueue && this.resume());
     const close = "close" in request ? deferred<void>() : undefined;
     const ref = this.#channel.nextRef();
     const abort = () => pending.reject(signal?.reason);
@@ -56,7 +95,7 @@ export class Requests {
       if (turn) await Promise.race([pending.promise, turn]);
       if (this.#channel.ended) throw this.#channel.ended;
       this.#requests.set(ref, pending);
-      this.#channel.send?.({ ...request, ref });
+      this.resume(this.#hasQueue ? this.#requests : [[ref, pending]]);
       this.#channel.onLoad();
       const answer = await pending.promise;
       this.#presence.confirm(request);
@@ -70,6 +109,7 @@ export class Requests {
       this.#requests.delete(ref);
       close?.resolve();
       if (this.#closes.get(request.stream) === close?.promise) this.#closes.delete(request.stream);
+      if (this.#hasQueue) this.resume();
       this.#channel.onLoad();
     }
   }
@@ -87,10 +127,28 @@ export class Requests {
     return Promise.allSettled([close, ...earlier.map(({ promise }) => promise)]);
   }
 
-  /** Sends all requests on a new link, in their order. */
-  begin(): void {
-    for (const ref of this.#requests.keys()) this.#repeat(ref);
-    this.renewPresence();
+  /** Sends requests in order, up to the first one that has to wait. */
+  resume(requests: Iterable<[number, Pending]> = this.#requests): void {
+    const { link, token } = this.#channel;
+    // A request with an older token may yet be refused and repeated, so its stream must wait for the outcome.
+    const unsettled = new Set<string>();
+    this.#hasQueue = true;
+    for (const [ref, pending] of requests) {
+      const name = nameOf(pending.request);
+      if (!pending.sentWith) {
+        if (!this.#channel.permits(name) || pending.isHeld || unsettled.has(name)) return;
+        pending.sentWith = token;
+        pending.isSetAside = false;
+        link?.send({ ...pending.request, ref });
+      }
+      if (pending.sentWith !== token) unsettled.add(name);
+      if (link?.isSerial && !pending.isSetAside) return;
+    }
+    this.#hasQueue = unsettled.size > 0;
+  }
+
+  interrupt(): void {
+    for (const pending of this.#requests.values()) pending.sentWith = undefined;
   }
 
   renewPresence(): void {
@@ -111,11 +169,22 @@ export class Requests {
     this.#requests.get(answer.ref)?.resolve(answer);
   }
 
-  refuse({ type, detail, errors, ref = 0 }: Refusal): void {
-    const request = this.#requests.get(ref);
-    if (request && willPass(type))
-      this.#channel.retryLater(request.tries++, () => this.#repeat(ref));
-    else request?.reject(new StreamldError(type, detail, errors));
+  refuse(refusal: Refusal): void {
+    const pending = this.#requests.get(refusal.ref ?? 0);
+    if (!pending?.sentWith) return;
+    pending.isSetAside = !isFromProxy(refusal) && judgeFailure(refusal.type, {}) === "retry";
+    this.#channel.recover(refusal, {
+      sentWith: pending.sentWith,
+      tokenCalls: pending.tokenCalls,
+      ageMs: Date.now() - pending.begunAt,
+      failures: pending.failures++,
+      repeat: () => {
+        pending.sentWith = undefined;
+        this.resume();
+      },
+      fail: pending.reject,
+    });
+    if (pending.isSetAside && this.#hasQueue) this.resume();
   }
 
   /** Rejects the largest request. An oversized message ends the connection, and would also end the next one. */
@@ -129,10 +198,5 @@ export class Requests {
         "the payload exceeds the gateway's --max-payload limit",
       ),
     );
-  }
-
-  #repeat(ref: number): void {
-    const request = this.#requests.get(ref)?.request;
-    if (request) this.#channel.send?.({ ...request, ref });
   }
 }

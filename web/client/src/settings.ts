@@ -1,7 +1,7 @@
 // From the options of a client, and from what its surroundings have, to the settings of its connections.
 
 import { Addresses } from "./addresses.js";
-import { Credentials } from "./credentials.js";
+import { Credentials, type CredentialsHost } from "./credentials.js";
 import type { Settings, Transport } from "./transports.js";
 import type { ClientOptions } from "./types.js";
 import type { SocketClass } from "./websocket_link.js";
@@ -15,19 +15,20 @@ export function backoffOf({ retry = {} }: ClientOptions): Settings["retry"] {
   return { minimum, maximum };
 }
 
-export function settingsOf(options: InternalOptions): Settings {
+export function settingsOf(options: InternalOptions, host: CredentialsHost): Settings {
   const base = lacksOrigin(options) ? "" : baseOf(options.url);
-  const { retry = {}, ticket, transport, token, onRefused } = options;
+  const { retry = {}, ticket, transport, token, authorize, onRefused } = options;
+  // The gateway accepts only one credential in a request.
+  const credentials = new Credentials(ticket ? {} : ({ token, authorize } as ClientOptions), host);
   return {
     addresses: new Addresses(base),
     transports: options.transports ?? (base ? transportsOf(options, base) : []),
     parse: options.parse ?? JSON.parse,
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
-    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 6 }),
+    workerName: JSON.stringify({ transport, retry, hasToken: credentials.exist, version: 6 }),
     Socket: socketOf(options),
     fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
-    // One credential a request: the gateway takes no more.
-    credentials: new Credentials(ticket ? undefined : token),
+    credentials,
     onRefused,
     ticket,
     retry: backoffOf(options),

@@ -1,10 +1,9 @@
 // One stream as a list that stays current, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
-import { callOut } from "./callout.js";
 import { parseDuration } from "./duration.js";
+import { ExternalStore } from "./external_store.js";
 import { addLosses, withStale } from "./incomplete.js";
 import { createClient } from "./index.js";
-import { lingering, noticeEvery } from "./pace.js";
 import type {
   Client,
   EndReason,
@@ -57,7 +56,10 @@ type Starts = "after" | "last" | "since" | "from" | "consumer" | "epoch";
 export interface StoreOptions extends ViewOptions, Pick<SubscribeOptions, Starts> {
   /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
-  /** How to continue after a gap. See `GapPolicy`. */
+  /**
+   * How to continue after a gap. See `GapPolicy`. By default, a list with `last`, `since` or no start option reloads
+   * from that start.
+   */
   readonly gap?: "oldest" | "recover" | "latest" | "stop";
   /**
    * The maximum number of events to keep, not counting those from `loadOlder`. The default is 1000, or `last` if that
@@ -106,13 +108,13 @@ export function createStreamStore<Payload = unknown>(
 
 const blank = { events: [], state: "connecting", error: undefined, hasOlder: false } as const;
 
-class Store<Payload> implements StreamStore<Payload> {
+class Store<Payload>
+  extends ExternalStore<StreamView<Payload>, StoreOptions["client"]>
+  implements StreamStore<Payload>
+{
   readonly #stream: string;
   readonly #options: StoreOptions;
-  readonly #listeners = new Set<() => void>();
-  #view: StreamView<Payload> = blank;
-  /** The client that has read the events. */
-  #readBy: StoreOptions["client"];
+  protected view: StreamView<Payload> = blank;
   #subscription: Subscription<Payload> | undefined;
   /** What came since the last notice, before and behind what the view has. */
   #older: StreamEvent<Payload>[] = [];
@@ -133,10 +135,11 @@ class Store<Payload> implements StreamStore<Payload> {
   /** No event is left before this one. */
   #begin = 1;
   #loading: Promise<void> | undefined;
-  #notice: ReturnType<typeof setTimeout> | undefined;
-  #rest: ReturnType<typeof setTimeout> | undefined;
+  /** The list is reloading from its start option after a gap. */
+  #isRecovering = false;
 
   constructor(stream: string, options: StoreOptions) {
+    super();
     this.#stream = stream;
     this.#options = options;
     this.#max = options.max ?? (options.after === 0 ? Infinity : Math.max(1000, options.last ?? 0));
@@ -146,78 +149,72 @@ class Store<Payload> implements StreamStore<Payload> {
     }
   }
 
-  get #client() {
+  protected get client() {
     return this.#options.client ?? pageClient();
+  }
+
+  get #state(): SubscriptionState {
+    if (!this.#subscription) return "closed";
+    return this.#isRecovering ? "recovering" : this.#subscription.state;
   }
 
   get #isBroken(): boolean {
     return this.#subscription?.state === "closed" && !this.#subscription.hasEnded;
   }
 
-  // Bound to the store, since frameworks take them off it.
-
-  readonly getSnapshot = (): StreamView<Payload> => {
-    // React renders a snapshot before it subscribes.
-    if (this.#listeners.size === 0) this.#forgetPreviousUser();
-    return this.#view;
-  };
-
-  readonly subscribe = (listener: (view: StreamView<Payload>) => void): (() => void) => {
-    const tell = () => callOut(listener, this.#view);
-    this.#listeners.add(tell);
-    clearTimeout(this.#rest);
-    this.#forgetPreviousUser();
-    if (!this.#subscription || this.#isBroken) this.#open();
-    tell();
-    return () => {
-      this.#listeners.delete(tell);
-      if (this.#listeners.size === 0) this.#rest = setTimeout(() => this.#leave(), lingering);
-    };
-  };
-
   readonly loadOlder = (): Promise<void> => {
     this.#loading ??= this.#load().finally(() => {
       this.#loading = undefined;
-      this.#noticeSoon();
+      this.notifySoon();
     });
     return this.#loading;
   };
 
   readonly publish = async (payload: Payload, options?: PublishOptions): Promise<Published> =>
-    this.#client.publish(this.#stream, payload, options);
+    this.client.publish(this.#stream, payload, options);
 
   // ---- the subscription
 
-  /** A new default client can belong to another user. */
-  #forgetPreviousUser(): void {
-    if (!this.#readBy || this.#readBy === this.#client) return;
-    this.#readBy = undefined;
-    this.#leave();
-    this.#restart(undefined);
-    this.#view = { ...this.#view, events: [], hasOlder: false };
+  protected start(): void {
+    if (!this.#subscription || this.#isBroken) this.#open();
   }
 
-  #open(): void {
-    const { client: _, max: __, ...asked } = this.#options;
-    const { after, since, from, consumer, last = Math.min(100, this.#max) } = asked;
-    const hasStart = after !== undefined || since || from || consumer !== undefined;
+  protected clear(): void {
+    this.stop();
     this.#restart(undefined);
+    this.view = { ...this.view, events: [], hasOlder: false };
+  }
+
+  #open(gap?: Gap): void {
+    const { client: _, max: __, epoch, ...asked } = this.#options;
+    const { after, since, from, consumer, last = Math.min(100, this.#max) } = asked;
+    const isShort = after === undefined && !from && consumer === undefined;
+    this.#restart(gap);
+    this.#isRecovering = !!gap;
     if (this.#error) this.#setError(undefined);
     try {
-      this.#readBy = this.#client;
-      const subscription = this.#readBy.subscribe<Payload>(this.#stream, {
+      this.readBy = this.client;
+      const subscription = this.readBy.subscribe<Payload>(this.#stream, {
         ...asked,
-        ...(!hasStart && { last }),
+        ...(epoch !== undefined && !gap && { epoch }),
+        ...(isShort && !since && { last }),
         onEvent: (event) => this.#take(event),
-        onGap: (gap) => {
-          this.#restart(gap);
-          this.#noticeSoon();
+        onGap: (found) => {
+          // The default policy would load the whole log.
+          if (isShort && !asked.gap) {
+            this.stop();
+            this.#open(found);
+          } else this.#restart(found);
+          this.notifySoon();
         },
-        onState: () => this.#noticeSoon(),
-        onStale: () => this.#noticeSoon(),
+        onState: (state) => {
+          this.#isRecovering &&= state === "catching-up";
+          this.notifySoon();
+        },
+        onStale: () => this.notifySoon(),
         onIncomplete: (incomplete) => {
           this.#losses = addLosses(this.#losses, { incomplete });
-          this.#noticeSoon();
+          this.notifySoon();
         },
       });
       this.#subscription = subscription;
@@ -227,14 +224,14 @@ class Store<Payload> implements StreamStore<Payload> {
     }
   }
 
-  #leave(): void {
+  protected stop(): void {
     this.#subscription?.close();
     this.#subscription = undefined;
   }
 
   #setError(error: unknown): void {
     this.#error = error as Error | undefined;
-    this.#noticeSoon();
+    this.notifySoon();
   }
 
   #restart(gap: Gap | undefined): void {
@@ -260,16 +257,16 @@ class Store<Payload> implements StreamStore<Payload> {
     // What the view has is further back than the newest of these: a hidden page is seldom told.
     if (!this.#periodMs && this.#fresh.length >= 2 * this.#max)
       this.#beginAnew(this.#fresh.slice(-this.#max));
-    this.#noticeSoon();
+    this.notifySoon();
   }
 
   async #load(): Promise<void> {
     const { signal } = this.#list;
     const { key, keyPrefix, where } = this.#options;
-    const before = this.#before(this.#view.events);
+    const before = this.#before(this.view.events);
     try {
       const asked = { before, signal, keyPrefix, where, ...(key !== undefined && { key }) };
-      const older: ReadResult = await this.#client.read(this.#stream, asked).catch((error) => {
+      const older: ReadResult = await this.client.read(this.#stream, asked).catch((error) => {
         if (error?.code === "unknown-stream") return []; // It was deleted.
         throw error;
       });
@@ -287,15 +284,11 @@ class Store<Payload> implements StreamStore<Payload> {
 
   // ---- the view
 
-  #noticeSoon(): void {
-    this.#notice ??= setTimeout(() => {
-      this.#notice = undefined;
-      this.#show(this.#isAnew ? [] : this.#view.events);
-      for (const tell of this.#listeners) tell();
-    }, noticeEvery);
+  protected nextView(): StreamView<Payload> {
+    return this.#viewAfter(this.#isAnew ? [] : this.view.events);
   }
 
-  #show(known: readonly StreamEvent<Payload>[]): void {
+  #viewAfter(known: readonly StreamEvent<Payload>[]): StreamView<Payload> {
     const news = this.#older.length + this.#fresh.length;
     let events = news > 0 ? [...this.#older, ...known, ...this.#fresh] : known;
     // While older ones are on their way the list keeps its beginning, which they are to join.
@@ -305,9 +298,9 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#fresh = [];
     this.#isAnew = false;
     const incomplete = withStale(this.#losses, this.#subscription?.stale);
-    this.#view = {
+    return {
       events,
-      state: this.#subscription?.state ?? "closed",
+      state: this.#state,
       error: this.#error,
       hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
       ...(incomplete && { incomplete }),

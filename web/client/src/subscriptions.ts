@@ -1,11 +1,15 @@
 // The subscriptions of one connection. Readers of the same stream or pattern share one subscription at the gateway.
 
 import { Backlog, suitsRange } from "./backlog.js";
-import { StreamldError, willPass } from "./errors.js";
+import type { Token } from "./credentials.js";
+import type { StreamldError } from "./errors.js";
+import { judgeFailure } from "./failures.js";
+import { isFromProxy } from "./http.js";
 import type { Channel } from "./link.js";
 import { unionOf } from "./local_filter.js";
 import type { Ranges } from "./ranges.js";
 import type { Reader } from "./reader.js";
+import type { SubscriptionState } from "./types.js";
 import {
   type GapSignal,
   type News,
@@ -28,6 +32,7 @@ export interface SubscriptionsHost {
 const streamsMax = 1000;
 
 export class Subscriptions {
+  ranges: Ranges | undefined;
   readonly #channel: Channel;
   readonly #host: SubscriptionsHost;
   /** The readers of each topic. */
@@ -37,7 +42,8 @@ export class Subscriptions {
   /** The topics whose widened subscription is catching up. True if further readers wait for the next request. */
   readonly #widening = new Map<string, boolean>();
   readonly #backlogs = new Map<string, Backlog>();
-  #ranges: Ranges | undefined;
+  /** The token of each group's newest request. A group is absent until it has subscribed on the current link. */
+  #tokens = new WeakMap<ReadonlySet<Reader>, Token | undefined>();
 
   constructor(channel: Channel, host: SubscriptionsHost) {
     this.#channel = channel;
@@ -48,8 +54,8 @@ export class Subscriptions {
     return this.#groups.size === 0;
   }
 
-  get areLive(): boolean {
-    return this.#readers().every(({ state }) => state === "live");
+  areAll(state: SubscriptionState): boolean {
+    return this.#readers().every((reader) => reader.state === state);
   }
 
   get anySubject(): Subject | undefined {
@@ -91,7 +97,7 @@ export class Subscriptions {
     }
     const group = new Set([reader]);
     this.#groups.set(reader.topic, group);
-    if (this.#channel.send) this.#subscribe(group);
+    this.#start(group);
     this.#channel.onLoad();
   }
 
@@ -142,16 +148,22 @@ export class Subscriptions {
     this.#groups.delete(topic);
     this.#widening.delete(topic);
     this.#dropBacklog(topic);
-    this.#channel.send?.({ "@type": "Unsubscribe", ...subject });
+    this.#channel.link?.send({ "@type": "Unsubscribe", ...subject });
     this.#channel.onLoad();
   }
 
-  begin(ranges: Ranges | undefined): void {
-    this.#ranges = ranges;
-    for (const group of this.#groups.values()) this.#subscribe(group);
+  resume(): void {
+    for (const group of this.#groups.values()) this.#start(group);
+  }
+
+  #start(group: ReadonlySet<Reader>): void {
+    const [reader] = group;
+    if (reader && !this.#tokens.has(group) && this.#channel.permits(reader.name))
+      this.#subscribe(group);
   }
 
   interrupt(): void {
+    this.#tokens = new WeakMap();
     this.#widening.clear();
     for (const topic of this.#backlogs.keys()) this.#dropBacklog(topic);
     for (const reader of this.#readers()) reader.interrupt();
@@ -279,6 +291,7 @@ export class Subscriptions {
       if (!slowest || reader.isBehind(slowest)) slowest = reader;
     }
     if (!slowest) return;
+    this.#tokens.set(group, this.#channel.token);
     const { topic, subject, nextStart } = slowest;
     const view = this.#merged.has(group)
       ? unionOf([...group].map((one) => one.view))
@@ -295,14 +308,14 @@ export class Subscriptions {
     if (
       !mayLoadInBulk ||
       !slowest.mayLoadInBulk ||
-      !this.#ranges?.isAvailable ||
+      !this.ranges?.isAvailable ||
       !suitsRange(request)
     ) {
-      this.#channel.send?.(request);
+      this.#channel.link?.send(request);
       return;
     }
-    const backlog = new Backlog(request, this.#ranges, {
-      send: (message) => this.#channel.send?.(message),
+    const backlog = new Backlog(request, this.ranges, {
+      send: (message) => this.#channel.link?.send(message),
       deliver: (news, size) => this.#hand(topic, news, size),
       resume: () => this.#subscribe(group, false),
     });
@@ -310,15 +323,34 @@ export class Subscriptions {
     backlog.start();
   }
 
-  #refuse({ type, detail, errors, ref = 0 }: Refusal): void {
-    const readers = this.#readers().filter((reader) => reader.isAnswered(ref));
-    const error = new StreamldError(type, detail, errors);
-    for (const reader of readers) {
-      if (willPass(type) || type === "internal")
-        this.#channel.retryLater(reader.refuse(), () => this.#askAgain(reader, ref));
-      else if (this.isMerged(reader.topic) && /^(invalid|http)-/.test(type)) this.#separate(reader);
-      else reader.fail(error);
+  #refuse(refusal: Refusal): void {
+    const { type, ref } = refusal;
+    const answered = (group: Iterable<Reader> = []) =>
+      [...group].filter((reader) => reader.isAnswered(ref));
+    const readers = answered(this.#readers());
+    const group = readers[0] && this.#groups.get(readers[0].topic);
+    const sentWith = group && this.#tokens.get(group);
+    if (!sentWith) return;
+    const isFinal = judgeFailure(type, { hasReachedGateway: true }) === "fail";
+    if (isFinal && this.#merged.has(group) && /^(invalid|http)-/.test(type)) {
+      for (const reader of readers) this.#separate(reader);
+      return;
     }
+    // Readers that join the refused request meanwhile need a new one, whatever becomes of the others.
+    const repeat = () => answered(group).length > 0 && this.#subscribe(group);
+    if (isFromProxy(refusal)) for (const reader of readers) reader.stall();
+    this.#channel.recover(refusal, {
+      isSubscription: true,
+      wasAccepted: readers.some((reader) => reader.wasAccepted),
+      sentWith,
+      tokenCalls: Math.max(...readers.map((reader) => reader.tokenCalls)),
+      failures: Math.min(...readers.map((reader) => reader.refuse())),
+      repeat,
+      fail: (error) => {
+        for (const reader of answered(group)) if (readers.includes(reader)) reader.fail(error);
+        repeat();
+      },
+    });
   }
 
   /** An earlier gateway can reject a list of keys, and a proxy can reject a long URL. */
@@ -326,10 +358,5 @@ export class Subscriptions {
     reader.filter = undefined;
     this.detach(reader);
     reader.enterAgain();
-  }
-
-  #askAgain(reader: Reader, ref: number): void {
-    const group = this.#groups.get(reader.topic);
-    if (group?.has(reader) && reader.isAnswered(ref)) this.#subscribe(group);
   }
 }

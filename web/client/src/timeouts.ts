@@ -25,7 +25,7 @@ export const uploadMs = (text = ""): number => text.length / 8;
 
 interface Work {
   readonly requests: { readonly oldestPayload: string | undefined };
-  readonly subscriptions: { readonly areLive: boolean };
+  readonly subscriptions: { areAll(state: "live"): boolean };
 }
 
 /** The time that one connection adds to its timeouts. */
@@ -44,7 +44,7 @@ export class TransferAllowance {
   /** Once whatever caused the timeouts has crossed, a dead connection must be noticed quickly again. */
   resetIfDone(): void {
     const { requests, subscriptions } = this.#work;
-    if (this.#factor > 1 && uploadMs(requests.oldestPayload) < 1000 && subscriptions.areLive)
+    if (this.#factor > 1 && uploadMs(requests.oldestPayload) < 1000 && subscriptions.areAll("live"))
       this.#factor = 1;
   }
 

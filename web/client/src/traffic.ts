@@ -1,13 +1,18 @@
 // The subscriptions and requests of one connection, and the state that they share. Both outlive the connection's links.
 
+import { covers, type Token } from "./credentials.js";
 import { StreamldError } from "./errors.js";
-import type { Channel } from "./link.js";
+import { isProxyError, judgeFailure } from "./failures.js";
+import type { Channel, Link, Operation } from "./link.js";
 import type { Ranges } from "./ranges.js";
 import { Requests } from "./requests.js";
 import { Subscriptions, type SubscriptionsHost } from "./subscriptions.js";
-import type { ServerMessage } from "./wire.js";
+import type { Settings } from "./transports.js";
+import type { Refusal, ServerMessage } from "./wire.js";
 
-export interface TrafficHost extends SubscriptionsHost, Pick<Channel, "retryLater"> {
+export interface TrafficHost extends SubscriptionsHost {
+  /** The end of the link cancels the retry. A `reason` becomes part of the connection's status. */
+  retryLater(failures: number, act: () => void, reason?: string): void;
   /** A subscription or request was added or removed. */
   onLoad(isIdle: boolean): void;
 }
@@ -15,31 +20,91 @@ export interface TrafficHost extends SubscriptionsHost, Pick<Channel, "retryLate
 export class Traffic implements Channel {
   readonly requests: Requests = new Requests(this);
   readonly subscriptions: Subscriptions;
-  readonly retryLater: Channel["retryLater"];
-  send: Channel["send"];
+  link: Link | undefined;
+  token: Token | undefined;
   ended: StreamldError | undefined;
+  readonly #settings: Settings;
   readonly #host: TrafficHost;
   #refs = 0;
+  /** The link on whose behalf `authorize` is being called, or will be called again. */
+  #authorizing: Link | undefined;
+  #authorizeFailures = 0;
 
-  constructor(host: TrafficHost) {
+  constructor(settings: Settings, host: TrafficHost) {
+    this.#settings = settings;
     this.#host = host;
-    this.retryLater = host.retryLater;
     this.subscriptions = new Subscriptions(this, host);
+  }
+
+  get tokenCalls(): number {
+    return this.#settings.credentials.calls;
   }
 
   get isIdle(): boolean {
     return this.subscriptions.isEmpty && this.requests.isEmpty;
   }
 
-  begin(send: Channel["send"], ranges?: Ranges): void {
-    this.send = send;
-    this.requests.begin();
-    this.subscriptions.begin(ranges);
+  begin(link: Link | undefined, token: Token, ranges?: Ranges): void {
+    this.link = link;
+    this.subscriptions.ranges = ranges;
+    this.resume(token);
+    this.requests.renewPresence();
+  }
+
+  /** Sends what has been waiting for a link or a token. Subscriptions go first, so that they receive the publishes. */
+  resume(token = this.token): void {
+    this.token = token;
+    this.subscriptions.resume();
+    this.requests.resume();
   }
 
   interrupt(): void {
-    this.send = undefined;
+    this.link = this.token = undefined;
+    this.requests.interrupt();
     this.subscriptions.interrupt();
+  }
+
+  permits(name: string): boolean {
+    if (!this.token) return false;
+    if (covers(this.token, [name])) return true;
+    if (this.#authorizing !== this.link) void this.#authorize(name);
+    return false;
+  }
+
+  async #authorize(name: string): Promise<void> {
+    const { link } = this;
+    const finish = () => {
+      if (link !== this.link) return;
+      this.#authorizing = undefined;
+      this.resume();
+    };
+    this.#authorizing = link;
+    try {
+      await this.#settings.credentials.current([name]);
+      this.#authorizeFailures = 0;
+      finish();
+    } catch (error) {
+      if (link === this.link) this.#host.retryLater(this.#authorizeFailures++, finish, `${error}`);
+    }
+  }
+
+  async recover({ type, detail, errors }: Refusal, operation: Operation): Promise<void> {
+    const { link } = this;
+    const { credentials, lastTransport } = this.#settings;
+    const { sentWith, tokenCalls, failures, repeat, fail } = operation;
+    const verdict = judgeFailure(type, {
+      ...operation,
+      hasReachedGateway: !!lastTransport,
+      hasOldToken: sentWith.call <= tokenCalls,
+    });
+    if (verdict === "retry")
+      return this.#host.retryLater(failures, repeat, isProxyError(type) ? detail : undefined);
+    if (verdict === "renew") {
+      const token = await credentials.newerThan(tokenCalls).catch(() => sentWith);
+      if (link !== this.link) return;
+      if (token.text !== sentWith.text) return repeat();
+    }
+    fail(new StreamldError(type, detail, errors));
   }
 
   /** There is no error if the application has closed the client. */

@@ -34,7 +34,7 @@ export interface Settings extends HttpSettings, Pick<HttpLinkHost, "ticket"> {
 /** Obtains the credentials of a link. The caller sends `token` when the link is ready. */
 export async function prepareLink(transport: Transport, settings: Settings) {
   const { addresses, credentials, ticket, Socket } = settings;
-  const token = transport === "shared" ? undefined : await credentials.current();
+  const token = await credentials.current();
   const query =
     transport === "websocket" && ticket ? `?ticket=${encodeURIComponent(await ticket())}` : "";
   const open = (host: Omit<HttpLinkHost, "ticket">): Link => {
@@ -59,7 +59,10 @@ export async function delivers(
   allowance: TransferAllowance,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { token, open } = await prepareLink(transport, settings);
+  const {
+    token: { text: token },
+    open,
+  } = await prepareLink(transport, settings);
   const awaitMessage = (over: AbortSignal) =>
     new Promise<boolean>((resolve, reject) => {
       const link = open({

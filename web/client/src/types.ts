@@ -308,7 +308,7 @@ export interface ConnectionStatus {
   readonly polling?: boolean;
   /** The time of the next connection attempt, in milliseconds since 1970. Set in the states `waiting` and `offline`. */
   readonly retryAt?: number;
-  /** Why the last connection ended. The text is meant for people and may change. */
+  /** Why the last connection or attempt failed. The text is meant for people and may change. */
   readonly reason?: string;
 }
 
@@ -502,10 +502,18 @@ export interface ClientOptions {
    */
   readonly url?: string | URL;
   /**
-   * A token, or a function that returns one. The client calls the function again shortly before a JWT expires, and
-   * whenever the gateway rejects the token. If the function returns undefined or null, the client sends no token.
+   * A token, or a function that returns one. The client calls the function again shortly before a JWT expires, when the
+   * gateway rejects the token, and once after `forbidden`. If the function returns undefined or null, the client sends
+   * no token.
    */
   readonly token?: string | (() => string | null | undefined | Promise<string | null | undefined>);
+  /**
+   * An alternative to `token`: a function that returns a token for those of the given streams and patterns that the
+   * user may use. The client also calls it before it uses a name that the previous call did not include.
+   */
+  readonly authorize?: (
+    names: string[],
+  ) => string | null | undefined | Promise<string | null | undefined>;
   /**
    * An alternative to `token`: a function that returns a new ticket, which your backend obtains with `POST /tickets`.
    * The client calls the function for each connection.
@@ -637,6 +645,11 @@ export interface Client<Streams extends object = AnyStreams> {
   readonly status: ConnectionStatus;
   /** Calls the listener immediately and whenever the status changes. Returns a function that removes the listener. */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
+  /**
+   * Calls the `token` or `authorize` function, and gives the result to all connections. If the function fails, the
+   * promise rejects, and the current token stays. Without such a function, the method does nothing.
+   */
+  renewToken?(): Promise<void>;
   /** Ends all subscriptions and rejects pending publishes. The client cannot be used afterwards. */
   close(): void;
 }

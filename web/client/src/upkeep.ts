@@ -13,6 +13,9 @@ function segmentOf(stream: string): string {
   return encodeURIComponent(stream);
 }
 
+export const ruleName = (target: RetentionTarget): string =>
+  typeof target === "string" ? target : `${target.prefix}*`;
+
 export const ruleUrl = (http: Http, target: RetentionTarget): string =>
   typeof target === "string"
     ? `${streamUrl(http, target)}/retention`

@@ -124,7 +124,7 @@ export type ServerMessage =
   | News
   /** It goes on by itself, and says so with another `Subscribed`. Only the worker of several tabs says this. */
   | (Subject & { readonly "@type": "Interrupted" })
-  /** A poll serves a request with one page. This asks for the request that continues from there. */
+  /** Asks for a request that continues the subscription: after a poll's page, or when SSE has a new token. */
   | (Subject & { readonly "@type": "PollDue" })
   | Refusal
   | Answer

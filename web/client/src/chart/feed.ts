@@ -1,6 +1,7 @@
 // Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it reloads.
 
 import { retryDelay } from "../backoff.js";
+import { unreachable } from "../errors.js";
 import type { StreamldError } from "../index.js";
 import type { EventPage } from "../records.js";
 import { watchdog } from "../timers.js";
@@ -196,7 +197,7 @@ export class Feed {
       this.table = undefined;
       this.#setState("missing");
     } else if (code === "gap") this.#setState("loading");
-    else if (error instanceof TypeError) this.#setState("disconnected");
+    else if (message === unreachable) this.#setState("disconnected");
     else this.#setState(permanentError.test(code) ? "stopped" : "retrying");
     const maximum = this.state === "missing" ? 3000 : 15_000;
     if (this.state !== "stopped")

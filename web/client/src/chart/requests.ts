@@ -1,7 +1,8 @@
 // The chart's HTTP requests.
 
-import { queryOf, readText } from "../http.js";
-import { StreamldError } from "../index.js";
+import { Addresses } from "../addresses.js";
+import { fetchToken } from "../credentials.js";
+import { Http, queryOf } from "../http.js";
 import { withTimeout } from "../timers.js";
 import type { ClientOptions } from "../types.js";
 import type { Settings } from "./settings.js";
@@ -52,34 +53,19 @@ export class Requests {
     const { stream, match, filter } = this.#settings;
     const patternPath = resource === "events" ? "events" : "events/buckets";
     const path = match ? patternPath : `streams/${encodeURIComponent(stream)}/${resource}`;
-    const bearer = typeof token === "function" ? await token() : token;
-    const headers = {
-      Accept: "application/json",
-      ...(bearer && { Authorization: `Bearer ${bearer}` }),
-    };
-    const read = async (over: AbortSignal, onProgress: () => void) => {
-      const response = await fetchWithCookies(
+    const settings = { addresses: new Addresses(url), fetch: fetchWithCookies, parse: JSON.parse };
+    const http = new Http(settings, (await fetchToken(token)) || undefined);
+    const read = (over: AbortSignal, onProgress: () => void) =>
+      http.ask<Body>(
         `${url}${path}?${queryOf({ match, ...filter, ...query })}`,
-        { headers, cache: "no-store", signal: over },
+        over,
+        { headers: { Accept: "application/json" } },
+        onProgress,
       );
-      return bodyOf(response, await readText(response, onProgress)) as Body;
-    };
     const onTimeout = () => {
       this.#timeoutMs *= 2;
       return Promise.reject(new Error("the request timed out"));
     };
     return withTimeout(this.#timeoutMs, read, onTimeout, [signal]);
   }
-}
-
-function bodyOf({ ok, status, headers }: Response, text: string): unknown {
-  if (!headers.get("Content-Type")?.includes("json"))
-    throw new Error(`a server other than the gateway responded with HTTP status ${status}`);
-  const body = JSON.parse(text);
-  if (ok) return body;
-  if (body["@type"] === "GapSignal") throw new StreamldError("gap", "a gap interrupted the read");
-  throw new StreamldError(
-    body.type?.replace("/problems/", ""),
-    body.detail ?? `HTTP status ${status}`,
-  );
 }

@@ -7,7 +7,7 @@ import type { Reader } from "../reader.js";
 import { backoffOf } from "../settings.js";
 import { type Cancel, startTimeout } from "../timers.js";
 import type { ConnectionStatus } from "../types.js";
-import { type ClientMessage, type ServerMessage, topicOf } from "../wire.js";
+import { type ClientMessage, type Refusal, type ServerMessage, topicOf } from "../wire.js";
 import type { Member, Pool, PooledClient } from "./pool.js";
 import { type Recipient, refusalOf, relay, relayMatching, type Write, write } from "./relay.js";
 
@@ -25,6 +25,8 @@ export class Tab implements Member, Recipient {
   readonly #pool: Pool;
   readonly #readers = new Map<string, Reader>();
   readonly #writes = new Set<Write>();
+  /** The streams to which the current token may not write. */
+  readonly #forbidden = new Map<string | undefined, Refusal>();
   #client: PooledClient | undefined;
   #membership = new AbortController();
   #token: string | undefined;
@@ -107,6 +109,8 @@ export class Tab implements Member, Recipient {
       refusalOf(error, request.ref),
     );
     if (signal.aborted) return; // The next client repeats the request with the same idempotency key.
+    if ("type" in answer && answer.type === "forbidden" && request["@type"] !== "SaveOffset")
+      this.#forbidden.set(request.stream, answer);
     this.#writes.delete(request);
     this.tell(answer);
   }
@@ -134,6 +138,12 @@ export class Tab implements Member, Recipient {
   async #connect(token: string | undefined): Promise<void> {
     this.#disconnect();
     this.#token = token;
+    // The page repeats a forbidden write with the new token, so later writes to that stream must not overtake it.
+    for (const request of this.#writes) {
+      const refusal = request["@type"] !== "SaveOffset" && this.#forbidden.get(request.stream);
+      if (refusal && this.#writes.delete(request)) this.tell({ ...refusal, ref: request.ref });
+    }
+    this.#forbidden.clear();
     const client = await this.#pool.join(this, token, this.#membership.signal);
     if (!client) return;
     this.#client = client;

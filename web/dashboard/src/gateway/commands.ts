@@ -2,7 +2,7 @@
 
 import type { Retention, RetentionRule } from "@streamld/client";
 import { eachForOneEvent, queryOf } from "../../../client/src/http.js";
-import { ask, GatewayError, problemOf, streamPath } from "./rest.js";
+import { GatewayError, readText, streamPath } from "./rest.js";
 
 export interface PublishOptions {
   readonly key: string;
@@ -112,8 +112,6 @@ async function order<Result>(
   path: string,
   request: RequestInit = {},
 ): Promise<Result> {
-  const answer = await ask(path, undefined, { ...request, method });
-  const text = await answer.text();
-  if (!answer.ok) throw problemOf(answer.status, text);
+  const text = await readText(path, undefined, { ...request, method });
   return (text ? JSON.parse(text) : undefined) as Result;
 }

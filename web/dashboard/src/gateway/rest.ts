@@ -1,7 +1,10 @@
 // What the gateway answers to plain requests. Addresses are relative to the page, which may lie behind a proxy's prefix.
 
+import { Addresses } from "../../../client/src/addresses.js";
+import { isProxyError } from "../../../client/src/failures.js";
+import { Http, readText as readBody, readRefusal } from "../../../client/src/http.js";
 import { uploadMs } from "../../../client/src/timeouts.js";
-import { watchdog } from "../../../client/src/timers.js";
+import { withTimeout } from "../../../client/src/timers.js";
 import { Observable } from "../dom/observable.js";
 import { currentToken, isRestricted, keepToken, refuseToken } from "./access.js";
 
@@ -37,10 +40,14 @@ export const addressOf = (path: string): string => new URL(path, document.baseUR
 export const streamPath = (stream: string, rest = ""): string =>
   `./streams/${encodeURIComponent(stream)}${rest}`;
 
-export async function readText(path: string, signal?: AbortSignal): Promise<string> {
-  const answer = await ask(path, signal);
-  const text = await answer.text();
-  if (!answer.ok) throw problemOf(answer.status, text);
+/** Throws a GatewayError unless the request succeeds. */
+export async function readText(
+  path: string,
+  signal?: AbortSignal,
+  request?: RequestInit,
+): Promise<string> {
+  const { response, text } = await ask(path, signal, request);
+  if (!response.ok) throw await problemOf(response);
   return text;
 }
 
@@ -51,28 +58,24 @@ export async function readJson<Body>(path: string, signal?: AbortSignal): Promis
 /** Keeps the token if the gateway takes it, and says whether it does. */
 export async function offerToken(token: string): Promise<boolean> {
   if (!/^[!-~]+$/.test(token)) return false; // No header could have it.
-  const answer = await send("./streamld/status", token); // It responds even if the store is down.
-  if (asksForToken(answer)) return false;
+  const { response } = await send("./streamld/status", token); // It responds even if the store is down.
+  if (asksForToken(response)) return false;
   // A token that can only publish is valid, but may not read the status.
-  if (!answer.ok && answer.status !== 403) throw problemOf(answer.status, await answer.text());
+  if (!response.ok && response.status !== 403) throw await problemOf(response);
   keepToken(token);
   return true;
 }
 
-/**
- * What is refused for want of a token is asked again when there is one. `isEndless`: only its beginning has to come in
- * time.
- */
-export async function ask(
-  path: string,
-  signal?: AbortSignal,
-  request?: RequestInit & { readonly isEndless?: boolean },
-): Promise<Response> {
+/** With `isEndless`, the caller reads the body, and only the headers have a timeout. */
+type RequestOptions = RequestInit & { readonly isEndless?: boolean };
+
+/** What is refused for want of a token is asked again when there is one. */
+export async function ask(path: string, signal?: AbortSignal, request?: RequestOptions) {
   for (;;) {
     const token = await currentToken();
-    const answer = await send(path, token, signal, request);
-    if (answer.status === 403) isRestricted.set(true);
-    if (!asksForToken(answer)) return answer;
+    const result = await send(path, token, signal, request);
+    if (result.response.status === 403) isRestricted.set(true);
+    if (!asksForToken(result.response)) return result;
     refuseToken(token);
   }
 }
@@ -82,43 +85,44 @@ function asksForToken({ status, headers }: Response): boolean {
   return status === 401 && /^Bearer\b/i.test(headers.get("WWW-Authenticate") ?? "");
 }
 
+/** The response to a failed request keeps its body for `problemOf`. */
 async function send(
   path: string,
   token: string | undefined,
   signal?: AbortSignal,
-  { isEndless = false, ...request }: RequestInit & { readonly isEndless?: boolean } = {},
-): Promise<Response> {
-  const late = new AbortController();
-  const watch = watchdog(() => late.abort());
-  watch(patience + uploadMs(request.body?.toString()));
-  const ending = signal ? AbortSignal.any([signal, late.signal]) : late.signal;
-  const headers = new Headers(request.headers);
-  if (token !== undefined) headers.set("Authorization", `Bearer ${token}`);
+  { isEndless = false, ...request }: RequestOptions = {},
+): Promise<{ readonly response: Response; readonly text: string }> {
+  const addresses = new Addresses(addressOf("."));
+  const http = new Http({ addresses, fetch: fetch.bind(globalThis), parse: JSON.parse }, token);
+  const attempt = async (timeout: AbortSignal, onProgress: () => void) => {
+    // The signal of withTimeout() also aborts when this function returns.
+    const init = {
+      cache: "default" as const,
+      ...request,
+      signal: (isEndless && signal) || timeout,
+    };
+    const response = await http.send(addressOf(path), init);
+    const text = isEndless ? "" : await readBody(response, onProgress);
+    return { response: response.ok || isEndless ? response : new Response(text, response), text };
+  };
   try {
-    const answer = await fetch(addressOf(path), { ...request, headers, signal: ending });
-    if (isEndless) watch();
+    const result = await withTimeout(
+      patience + uploadMs(request.body?.toString()),
+      attempt,
+      undefined,
+      [signal],
+    );
+    const { status } = result.response;
     // A proxy answers 502 or 504 for a gateway that is away.
-    if (answer.status === 502 || answer.status === 504)
-      lose(`the proxy returned HTTP ${answer.status}`);
+    if (status === 502 || status === 504) lose(`the proxy returned HTTP ${status}`);
     else if (reach.value.state !== "reached") reach.set({ state: "reached" });
-    return isEndless ? answer : reportProgress(answer, () => watch(patience));
+    return result;
   } catch (error) {
     if (signal?.aborted) throw error;
-    const reason = late.signal.aborted ? "the request timed out" : "no connection";
+    const reason = error instanceof TypeError ? "no connection" : "the request timed out";
     lose(reason);
     throw new GatewayError("unreachable", `The gateway cannot be reached: ${reason}.`);
   }
-}
-
-function reportProgress(response: Response, onProgress: () => void): Response {
-  if (response.status !== 200) return response;
-  const observer = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, output) {
-      onProgress();
-      output.enqueue(chunk);
-    },
-  });
-  return new Response(response.body?.pipeThrough(observer), response);
 }
 
 function lose(reason: string): void {
@@ -126,12 +130,10 @@ function lose(reason: string): void {
   reach.set({ state: "lost", since, reason });
 }
 
-export function problemOf(status: number, text: string): GatewayError {
-  try {
-    const problem = JSON.parse(text) as { readonly type?: string; readonly detail?: string };
-    const code = (problem.type ?? "").replace(/^.*\//, "");
-    return new GatewayError(code || "unknown", problem.detail ?? `HTTP ${status}`, status);
-  } catch {
-    return new GatewayError("unknown", `The server returned HTTP ${status}.`, status);
-  }
+export async function problemOf(response: Response): Promise<GatewayError> {
+  const { status } = response;
+  const refusal = await readRefusal(response, 0).catch(() => undefined);
+  return refusal && !isProxyError(refusal.type)
+    ? new GatewayError(refusal.type, refusal.detail, status)
+    : new GatewayError("unknown", `The server returned HTTP ${status}.`, status);
 }

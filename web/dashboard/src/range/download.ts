@@ -70,9 +70,12 @@ async function readLines(
   take: (lines: string) => boolean,
 ): Promise<Incomplete> {
   const path = streamPath(stream, `/events?${queryOf({ ...start, key })}`);
-  const answer = await ask(path, signal, { headers: { Accept: type }, isEndless: true });
+  const { response: answer } = await ask(path, signal, {
+    headers: { Accept: type },
+    isEndless: true,
+  });
   if (answer.status === 409) failAsInterrupted();
-  if (!answer.ok || !answer.body) throw problemOf(answer.status, await answer.text());
+  if (!answer.ok || !answer.body) throw await problemOf(answer);
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
     const { done, value = "" } = await reader.read().catch(failAsInterrupted);

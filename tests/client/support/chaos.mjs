@@ -1,0 +1,213 @@
+// One seeded run: a page opens views and publishes while its network, its backend and its gateway fail.
+
+import assert from "node:assert/strict";
+import { rename, rm } from "node:fs/promises";
+import { setTimeout as pause } from "node:timers/promises";
+import { connect } from "../../support/client.mjs";
+import { startCompanyProxy } from "../../support/company_proxy.mjs";
+import { runToEnd } from "../../support/gateway.mjs";
+import { at, call, publish } from "../../support/http.mjs";
+import { quoted, sqliteOk } from "../../support/process.mjs";
+import { CutProxy } from "../../support/proxy.mjs";
+import { generator } from "../../support/random.mjs";
+import { until, within } from "../../support/wait.mjs";
+import { viewKinds } from "./chaos_views.mjs";
+import { Backend, startRoomGateway } from "./rooms.mjs";
+
+const steps = 60;
+const tokenLifetime = 3;
+/** The gateway checks tokens four times per second, and a busy machine delays that. */
+const accessMarginMs = 2000;
+
+export class ChaosRun {
+  #random;
+  #backend = new Backend([1, 2]);
+  #views = new Set();
+  #publishes = [];
+  /** The time at which access ends, for each room that the user has left. */
+  #left = new Map();
+  #status = 0;
+  #requests = 0;
+  #tokenFailures = 0;
+  #counter = 2;
+
+  constructor(seed) {
+    this.#random = generator(seed);
+  }
+
+  async run(t, transport) {
+    this.gateway = await startRoomGateway(t, { engine: "sqlite" });
+    const errorStatus = () => {
+      this.#requests += 1;
+      return this.#status;
+    };
+    this.proxy = await CutProxy.open(t, new URL(await startCompanyProxy(t, this.gateway, { errorStatus })));
+    this.#backend.lifetime = tokenLifetime;
+    const option = this.#pick(["token", "authorize"]);
+    this.client = connect(t, this.proxy, { transport, [option]: this.#backend[option] });
+    t.after(() => {
+      for (const view of this.#views) view.close();
+    });
+    await this.client.publish("room.1", 0); // A client that has never reached the gateway reports a wrong URL.
+
+    const begunAt = Date.now();
+    for (let step = 0; step < steps; step += 1) {
+      await this.#pick(this.#actions)();
+      await pause(this.#pick([0, 0, 5, 30, 150])); // This varies the interleaving, and no check depends on it.
+    }
+    await this.#settle();
+    const seconds = (Date.now() - begunAt) / 1000;
+    // With a retry delay of at least 100 ms for each of a few views, a loop without a delay would exceed these by far.
+    assert.ok(this.#requests < 200 + 100 * seconds, `${this.#requests} requests in ${seconds} s`);
+    assert.ok(this.#backend.calls.length < steps + 30 * seconds, `${this.#backend.calls.length} tokens in ${seconds} s`);
+  }
+
+  #pick(items) {
+    return items[this.#random.between(0, items.length - 1)];
+  }
+
+  #room() {
+    return this.#pick([...this.#backend.rooms]);
+  }
+
+  get #actions() {
+    const weighted = [
+      [5, () => this.#open(this.#pick(Object.keys(viewKinds)), this.#room())],
+      [2, () => this.#close(this.#pick([...this.#views]))],
+      [4, () => this.#publish(this.#room())],
+      [3, () => this.#publishAsOperator(this.#room())],
+      [2, () => this.#join()],
+      [1, () => this.#leave()],
+      [2, () => this.proxy.cut()],
+      [2, () => this.#breakProxy()],
+      [1, () => this.#breakTokenRoute()],
+      [3, () => this.#repair()],
+      [1, () => (this.#random.chance(0.5) ? this.#restart() : this.#restore())],
+    ];
+    return weighted.flatMap(([weight, action]) => Array(weight).fill(action));
+  }
+
+  #open(kind, room) {
+    const view = Object.assign(viewKinds[kind](this.client, `room.${room}`), { kind, room, tokenFailures: this.#tokenFailures });
+    this.#views.add(view);
+    if (kind === "subscription") view.own = this.#publish(room);
+  }
+
+  #close(view) {
+    if (this.#views.delete(view)) view.close();
+  }
+
+  #publish(room) {
+    const entry = { room, value: ++this.#counter, tokenFailures: this.#tokenFailures };
+    entry.settled = this.client.publish(`room.${room}`, entry.value, { key: `${entry.value % 3}` }).then(
+      () => Object.assign(entry, { isStored: true }),
+      (error) => Object.assign(entry, { error }),
+    );
+    this.#publishes.push(entry);
+    return entry;
+  }
+
+  #publishAsOperator(room, value = ++this.#counter) {
+    return publish(this.gateway, `room.${room}`, value, { query: `?key=${Math.abs(value) % 3}` });
+  }
+
+  async #join() {
+    const room = ++this.#counter;
+    await this.#publishAsOperator(room);
+    this.#backend.rooms.add(room);
+    this.#open(this.#pick(Object.keys(viewKinds)), room);
+  }
+
+  async #leave() {
+    if (this.#backend.rooms.size === 1) return;
+    const room = this.#room();
+    this.#backend.rooms.delete(room);
+    const revokes = this.#random.chance(0.5);
+    if (revokes) await this.#backend.revoke(this.gateway);
+    this.#left.set(room, Date.now() + accessMarginMs + (revokes ? 0 : 1000 * (tokenLifetime + 1)));
+  }
+
+  #breakProxy() {
+    this.#status = this.#pick([200, 404, 404, 429, 502, 503]);
+    if (this.#random.chance(0.7)) this.proxy.cut();
+  }
+
+  #breakTokenRoute() {
+    const throws = this.#random.chance(0.5);
+    this.#backend.fault = () => {
+      this.#tokenFailures += 1;
+      if (throws) throw new Error("the token route is down");
+      return "<html>\n<p>Back shortly</p>\n</html>";
+    };
+  }
+
+  #repair() {
+    this.#status = 0;
+    this.#backend.fault = () => {};
+  }
+
+  async #restart() {
+    await this.gateway.kill9();
+    await this.gateway.start();
+  }
+
+  /** The backup lacks one event that views may have received, and any publish that was pending meanwhile. */
+  async #restore() {
+    const { path } = this.gateway;
+    for (const entry of this.#publishes) entry.mayBeLost ||= !entry.isStored;
+    await sqliteOk(path, `VACUUM INTO ${quoted(`${path}.copy`)};`);
+    await this.#publishAsOperator(this.#room());
+    await this.gateway.kill9();
+    for (const suffix of ["-wal", "-shm"]) await rm(path + suffix, { force: true });
+    await rename(`${path}.copy`, path);
+    const { code, stderr } = await runToEnd(["restore", path]);
+    assert.equal(code, 0, stderr);
+    await this.gateway.start();
+  }
+
+  /** A refusal stands if the user has left the room, or if the one renewal may have failed. */
+  #assertExcused({ room, tokenFailures }, error, what) {
+    assert.equal(error.code, "forbidden", `${what}: ${error.message}`);
+    assert.ok(this.#left.has(room) || tokenFailures < this.#tokenFailures, `${what} was refused`);
+  }
+
+  async #settle() {
+    this.#repair();
+    await within(Promise.all(this.#publishes.map(({ settled }) => settled)), "all publishes");
+    const isStarting = (view) => view.state() === "connecting";
+    await until(() => ![...this.#views].some(isStarting), "no view to be connecting");
+    await until(() => Date.now() > Math.max(...this.#left.values()), "the end of withdrawn access");
+    for (const room of this.#left.keys()) await this.#publishAsOperator(room, -1);
+    for (const room of this.#backend.rooms) await this.#publishAsOperator(room);
+
+    const logs = new Map();
+    for (const room of [...this.#backend.rooms, ...this.#left.keys()]) {
+      const { events = [] } = (await call(this.gateway, "GET", at(`room.${room}`, "/events?limit=1000"))).json;
+      logs.set(room, events);
+    }
+    this.#checkPublishes(logs);
+    for (const room of this.#left.keys()) logs.delete(room);
+    for (const view of this.#views) await this.#checkView(view, logs);
+    for (const view of this.#views) assert.ok(!view.received.includes(-1), `a ${view.kind} has an event after its access has ended`);
+  }
+
+  #checkPublishes(logs) {
+    for (const entry of this.#publishes) {
+      const copies = logs.get(entry.room).filter(({ payload }) => payload === entry.value).length;
+      if (entry.error) this.#assertExcused(entry, entry.error, `publish ${entry.value}`);
+      assert.ok(copies === 1 || (copies === 0 && (entry.error || entry.mayBeLost)), `publish ${entry.value} is stored ${copies} times`);
+    }
+  }
+
+  async #checkView(view, logs) {
+    const what = `the ${view.kind} of room ${view.room}`;
+    const log = view.kind === "pattern" ? [...logs.values()].flat() : logs.get(view.room);
+    const difference = () => (log ? view.difference(log) : "it is still permitted");
+    await until(() => view.error() || (view.state() === "live" && !difference()), what).catch(() =>
+      assert.fail(`${what} is ${view.state()}: ${difference()}`),
+    );
+    if (view.error()) this.#assertExcused(view, view.error(), what);
+    else if (view.own?.isStored && !view.own.mayBeLost && !view.hasGap)
+      assert.ok(view.received.includes(view.own.value), `${what} has missed the publish that followed it`);
+  }
+}

@@ -1,0 +1,64 @@
+// What lists and tables have in common: the store interface of React's useSyncExternalStore, Svelte and Vue.
+
+import { callOut } from "./callout.js";
+
+/** Listeners are called at most once per frame. */
+const notifyIntervalMs = 16;
+/** A subscription outlasts its last listener by this time, because frameworks often add the next one at once. */
+const lingerMs = 1000;
+
+export abstract class ExternalStore<View, Client> {
+  protected abstract view: View;
+  protected abstract readonly client: Client;
+  /** The client that has read the view's data. */
+  protected readBy: Client | undefined;
+  readonly #listeners = new Set<() => void>();
+  #notifyTimer: ReturnType<typeof setTimeout> | undefined;
+  #lingerTimer: ReturnType<typeof setTimeout> | undefined;
+
+  // The public methods are bound, because frameworks call them without the object.
+
+  readonly getSnapshot = (): View => {
+    // React renders a snapshot before it subscribes.
+    if (this.#listeners.size === 0) this.#forgetPreviousUser();
+    return this.view;
+  };
+
+  readonly subscribe = (listener: (view: View) => void): (() => void) => {
+    const notify = () => callOut(listener, this.view);
+    this.#listeners.add(notify);
+    clearTimeout(this.#lingerTimer);
+    this.#forgetPreviousUser();
+    this.start();
+    notify();
+    return () => {
+      if (this.#listeners.delete(notify) && this.#listeners.size === 0)
+        this.#lingerTimer = setTimeout(() => this.stop(), lingerMs);
+    };
+  };
+
+  /** Opens the subscription unless it is open. */
+  protected abstract start(): void;
+  protected abstract stop(): void;
+  /** Drops all data, and updates the view. */
+  protected abstract clear(): void;
+  protected abstract nextView(): View;
+
+  protected notifySoon(): void {
+    this.#notifyTimer ??= setTimeout(() => this.notify(), notifyIntervalMs);
+  }
+
+  protected notify(): void {
+    clearTimeout(this.#notifyTimer);
+    this.#notifyTimer = undefined;
+    this.view = this.nextView();
+    for (const notify of this.#listeners) notify();
+  }
+
+  /** A new default client can belong to another user. */
+  #forgetPreviousUser(): void {
+    if (!this.readBy || this.readBy === this.client) return;
+    this.readBy = undefined;
+    this.clear();
+  }
+}
