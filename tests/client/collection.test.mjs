@@ -5,12 +5,12 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { createStreamCollection } from "../../web/client/dist/collection.js";
+import { createStreamCollection, rowId } from "../../web/client/dist/collection.js";
 import { connect, transports } from "../support/client.mjs";
 import { startClosedGateway } from "../support/closed_gateway.mjs";
 import { tokenOf } from "../support/credentials.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
-import { at, call, publish } from "../support/http.mjs";
+import { at, call, publish, readAll } from "../support/http.mjs";
 import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
 
@@ -93,6 +93,38 @@ for (const transport of transports) {
 
       assert.deepEqual(shown, ["a=1", "b=2 c=2", "", "d=3?", "d=3"]);
     });
+
+    for (const kind of ["stream", "pattern"])
+      it(`tells when each row of a ${kind} was stored, after a load, a change, a gap and a deletion`, async (t) => {
+        const stream = `timed.${kind}`;
+        const idOf = (key) => (kind === "stream" ? key : rowId(stream, key));
+        for (const key of "ab") await put(stream, key, 1);
+        const { client, away } = await connectWithAbsence(t, gateway, { transport });
+        const { table, shows } = watch(t, client, kind === "stream" ? stream : { match: `${stream}*` });
+        const assertTimes = async (keys, row) => {
+          await shows(keys.map((key) => `${idOf(key)}=${row[key]}`).join(" "));
+          const events = await readAll(gateway, stream);
+          const expected = keys.map((key) => [idOf(key), events.findLast((event) => event.key === key).createdAtMs]);
+          assert.deepEqual(table.getSnapshot().updatedAtMs, new Map(expected));
+        };
+        await assertTimes(["a", "b"], { a: 1, b: 1 });
+
+        const change = table.set(idOf("a"), 2);
+        assert.deepEqual([...table.getSnapshot().updatedAtMs.keys()], [idOf("b")]);
+        await change;
+        await table.remove(idOf("b"));
+        await assertTimes(["a"], { a: 2 });
+
+        await away(async () => {
+          await call(gateway, "DELETE", at(stream));
+          await put(stream, "c", 3);
+        });
+        await assertTimes(["c"], { c: 3 });
+
+        await call(gateway, "DELETE", at(stream));
+        await shows("");
+        assert.equal(table.getSnapshot().updatedAtMs.size, 0);
+      });
   });
 }
 

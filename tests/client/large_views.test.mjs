@@ -44,7 +44,7 @@ for (const [options, lengths] of [
   });
 }
 
-test("a table's view that is read late shows the rows of its time", (t) => {
+test("a table's view that is read late shows the rows and times that it had when it was created", (t) => {
   const client = scriptedClient();
   const table = createStreamCollection("s", { client });
   t.after(table.subscribe(() => {}));
@@ -56,6 +56,8 @@ test("a table's view that is read late shows the rows of its time", (t) => {
 
   for (const [version, view] of views.entries()) {
     assert.deepEqual([view.rows.get("0"), view.rows.get("own"), view.rows.size], [version, version, 2001]);
+    assert.deepEqual([view.updatedAtMs.get("0") / 1000, view.updatedAtMs.size], [[1, 2001, 2002, 2003, 4003][version], 2000]);
     assert.equal(view.rows, view.rows);
+    assert.equal(view.updatedAtMs, view.updatedAtMs);
   }
 });

@@ -2,7 +2,7 @@
 
 import { ExternalStore } from "./external_store.js";
 import { withStale } from "./incomplete.js";
-import { Mirror } from "./mirror.js";
+import { Mirror, type TimedRow } from "./mirror.js";
 import { locateRow } from "./row_id.js";
 import { type RowChange, RowSnapshots } from "./row_snapshots.js";
 import { pageClient } from "./store.js";
@@ -26,6 +26,11 @@ export type { Written } from "./written.js";
 export interface CollectionView<Row = unknown> {
   /** The newest payload of each key, with your pending changes applied. The order of the rows is unspecified. */
   readonly rows: ReadonlyMap<string, Row>;
+  /**
+   * When each row's newest event was stored, in milliseconds since 1970, by the store's clock. A row with a pending
+   * change has no entry. A collection always sets this field.
+   */
+  readonly updatedAtMs?: ReadonlyMap<string, number>;
   /** The keys that you changed and whose events have not arrived yet. */
   readonly pending: ReadonlySet<string>;
   /** True once the initial rows have loaded. Unless `incomplete` is set, a key that `rows` lacks does not exist. */
@@ -108,10 +113,10 @@ class Collection<Row>
   readonly #source: TableSource;
   readonly #options: CollectionOptions;
   /** Oldest first. */
-  readonly #changes = new Set<RowChange<Row>>();
+  readonly #changes = new Set<RowChange<TimedRow<Row>>>();
   #mirror: Mirror<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
-  #stored: RowSnapshots<Row> | undefined;
+  #stored: RowSnapshots<TimedRow<Row>> | undefined;
   #losses: Incomplete;
   #error: Error | undefined;
   protected view: CollectionView<Row>;
@@ -147,7 +152,7 @@ class Collection<Row>
     // A listener may make another change, which must not be published before this one.
     const published = write ? undefined : publish(stream, key);
     if (write) signal?.throwIfAborted();
-    const change = { key: id, after: row };
+    const change = { key: id, after: row === undefined ? undefined : { payload: row } };
     this.#changes.add(change);
     this.notify();
     try {
@@ -193,7 +198,8 @@ class Collection<Row>
         onChanges: (changes) => {
           const rows = this.#mirror?.rows;
           this.#losses = this.#mirror?.losses;
-          if (rows === this.#stored?.table) this.#stored?.record(changes);
+          if (rows === this.#stored?.table)
+            this.#stored?.record(changes.map(({ key }) => ({ key, after: rows?.get(key) })));
           else this.#stored = rows && new RowSnapshots(rows);
           this.notifySoon();
         },
@@ -211,8 +217,9 @@ class Collection<Row>
 
   #look(previous?: CollectionView<Row>): CollectionView<Row> {
     const changes = [...this.#changes];
-    const buildRows = (this.#stored ?? new RowSnapshots<Row>(new Map())).take(changes);
+    const buildColumn = (this.#stored ?? new RowSnapshots<TimedRow<Row>>(new Map())).take(changes);
     let rows: Map<string, Row> | undefined;
+    let updatedAtMs: Map<string, number> | undefined;
     let pending: Set<string> | undefined;
     const error = this.#error;
     const {
@@ -226,8 +233,12 @@ class Collection<Row>
     const incomplete = withStale(this.#losses, isStale);
     return {
       get rows() {
-        rows ??= buildRows();
+        rows ??= buildColumn((row) => row.payload);
         return rows;
+      },
+      get updatedAtMs() {
+        updatedAtMs ??= buildColumn((row) => row.createdAtMs);
+        return updatedAtMs;
       },
       get pending() {
         pending ??= new Set(changes.map(({ key }) => key));

@@ -25,6 +25,12 @@ export interface Change<Row> {
   readonly after: Row | undefined;
 }
 
+export interface TimedRow<Row> {
+  readonly payload: Row;
+  /** The time of storage of the row's event. A pending change has none. */
+  readonly createdAtMs?: number;
+}
+
 export interface MirrorWatcher<Row> {
   /** First with all rows at once, also if there are none. Behind a gap all come at once again. */
   onChanges(changes: readonly Change<Row>[]): void;
@@ -45,7 +51,7 @@ const echoWaitMs = 250;
 
 export class Mirror<Row> {
   /** Always as the stream was at some number: while they are read anew, the old ones stay. */
-  rows = new Map<string, Row>();
+  rows = new Map<string, TimedRow<Row>>();
   /** What the load of `rows` has reported. A subscription that resumes the table does not repeat it. */
   losses: Incomplete;
   readonly #client: CollectionClient;
@@ -57,7 +63,7 @@ export class Mirror<Row> {
   readonly #cursors = new Map<string, number>();
   #subscription: Subscription<Row> | PatternSubscription<Row>;
   /** What will replace the rows when it is whole. */
-  #draft: Map<string, Row> | undefined = new Map();
+  #draft: Map<string, TimedRow<Row>> | undefined = new Map();
   #echoTimer: ReturnType<typeof setTimeout> | undefined;
   #isRestarting = false;
 
@@ -164,10 +170,12 @@ export class Mirror<Row> {
     for (const [id] of removed) rows.delete(id);
     this.#cursors.delete(stream);
     if (!this.#draft)
-      this.#watcher.onChanges(removed.map(([key, before]) => ({ key, before, after: undefined })));
+      this.#watcher.onChanges(
+        removed.map(([key, row]) => ({ key, before: row.payload, after: undefined })),
+      );
   }
 
-  #take({ stream, sequence, key, deleted, payload }: StreamEvent<Row>): void {
+  #take({ stream, sequence, key, deleted, payload, createdAtMs }: StreamEvent<Row>): void {
     if (key === undefined) {
       this.#release(); // A waiter can wait for the head, whichever event that is.
       return;
@@ -177,11 +185,11 @@ export class Mirror<Row> {
       this.#cursors.set(stream, sequence);
     }
     const rows = this.#draft ?? this.rows;
-    const before = rows.get(key);
+    const before = rows.get(key)?.payload;
     if (deleted) rows.delete(key);
-    else rows.set(key, payload);
+    else rows.set(key, { payload, createdAtMs });
     if (this.#draft) return;
-    this.#watcher.onChanges([{ key, before, after: rows.get(key) }]);
+    this.#watcher.onChanges([{ key, before, after: rows.get(key)?.payload }]);
     this.#release();
   }
 
@@ -193,7 +201,7 @@ export class Mirror<Row> {
     this.#draft = undefined;
     const keys = [...new Set([...old.keys(), ...rows.keys()])];
     this.#watcher.onChanges(
-      keys.map((key) => ({ key, before: old.get(key), after: rows.get(key) })),
+      keys.map((key) => ({ key, before: old.get(key)?.payload, after: rows.get(key)?.payload })),
     );
   }
 

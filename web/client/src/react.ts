@@ -56,5 +56,8 @@ export function useCollection<Row = unknown>(
     const copy = JSON.parse(json);
     return createStreamCollection<Row>(copy.source, { ...copy.view, client });
   }, [json, client]);
-  return { ...useSyncExternalStore(subscribe, getSnapshot, getSnapshot), set, remove };
+  const snapshot = useSyncExternalStore(subscribe, getSnapshot, getSnapshot);
+  // Spreading would call the view's getters, and so build maps that the component may not read.
+  const fields = Object.getOwnPropertyDescriptors(snapshot);
+  return Object.defineProperties({ set, remove }, fields) as CollectionHook<Row>;
 }

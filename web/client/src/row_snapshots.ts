@@ -27,19 +27,25 @@ export class RowSnapshots<Row> {
     if (this.#base) this.#log.push(...changes);
   }
 
-  /** Returns a function that builds the table as it is now, with the pending changes applied. */
-  take(pending: readonly RowChange<Row>[]): () => Map<string, Row> {
+  /**
+   * Returns a function that builds one column of the table as it is now, with the pending changes applied. The column
+   * omits the rows that have no value in it.
+   */
+  take(pending: readonly RowChange<Row>[]) {
     this.#base ??= new Map(this.table);
     const base = this.#base;
     const log = this.#log;
     const { length } = log;
-    return () => {
-      const rows = new Map(base);
-      for (const { key, after } of [...log.slice(0, length), ...pending]) {
-        if (after === undefined) rows.delete(key);
-        else rows.set(key, after);
-      }
-      return rows;
+    return <Value>(select: (row: Row) => Value | undefined): Map<string, Value> => {
+      const column = new Map<string, Value>();
+      const put = (row: Row | undefined, key: string) => {
+        const value = row === undefined ? undefined : select(row);
+        if (value === undefined) column.delete(key);
+        else column.set(key, value);
+      };
+      base.forEach(put);
+      for (const { key, after } of [...log.slice(0, length), ...pending]) put(after, key);
+      return column;
     };
   }
 }
