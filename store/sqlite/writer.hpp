@@ -19,8 +19,8 @@ class writer {
 public:
     /// What the writer tells the engine's other threads. Called on the writer's thread.
     struct signals {
-        std::function<void()> foreign_commit;   // Somebody else committed since the last turn.
-        std::function<void()> rests;            // From now on it does not look for such.
+        std::function<void()> foreign_commit; // Somebody else committed since the last turn.
+        std::function<void()> rests;          // From now on it does not look for such.
         std::function<void(connection&, int)> wal_has_pages; // After a commit of ours.
         std::function<void(const error&)> failed;
     };

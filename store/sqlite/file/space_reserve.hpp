@@ -1,8 +1,8 @@
 #pragma once
 // Reserves disk space for trims and checkpoints in an unnamed file, and releases it when the disk
 // is full. Publishes are allowed only while the reserve is held, or while the database's free
-// pages make up for it, so they never use the space that a trim needs. The size depends only on the disk's
-// capacity, so a restart does not change it. Any thread.
+// pages make up for it, so they never use the space that a trim needs. The size depends only on the
+// disk's capacity, so a restart does not change it. Any thread.
 
 #include "store/engine.hpp"
 
