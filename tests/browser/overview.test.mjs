@@ -134,7 +134,8 @@ describe("the overview", () => {
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
     await page.getByText("Updated at").waitFor();
 
-    await page.route("**/overview", (route) => route.fulfill({ status: 503, json: { detail: "the store is busy" } }));
+    const json = { type: "/problems/store-unavailable", detail: "the store is busy" };
+    await page.route("**/overview", (route) => route.fulfill({ status: 503, contentType: "application/problem+json", json }));
     await page.getByText("The overview could not be loaded: the store is busy").waitFor();
   });
 
