@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cmath>
 #include <limits>
 #include <span>
 
@@ -113,6 +115,13 @@ std::string format_in_largest_unit(std::int64_t value, std::span<const unit> uni
 }
 
 } // namespace
+
+std::optional<double> parse_number(std::string_view text) noexcept {
+    double value = 0;
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+    if (error != std::errc() || end != text.end() || !std::isfinite(value)) return std::nullopt;
+    return value;
+}
 
 std::optional<std::int64_t> parse_size(std::string_view text) noexcept {
     text = trimmed(text);

@@ -11,6 +11,9 @@
 
 namespace streamld {
 
+/// Returns nothing unless the whole text is a finite decimal number.
+[[nodiscard]] std::optional<double> parse_number(std::string_view text) noexcept;
+
 /// Returns nothing if the text is not a size or the size overflows. Rounds down to whole bytes.
 [[nodiscard]] std::optional<std::int64_t> parse_size(std::string_view text) noexcept;
 

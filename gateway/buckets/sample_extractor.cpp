@@ -3,13 +3,10 @@
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
+#include "base/units.hpp"
 #include "encoding/json_members.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
-
-#include <algorithm>
-#include <charconv>
-#include <cmath>
 
 namespace streamld {
 
@@ -30,33 +27,17 @@ bool is_json_scalar(std::string_view json) noexcept {
 
 /// Captures and shell scripts publish numbers as strings, so such a string counts as its number.
 std::optional<double> numeric_value_of(std::string_view json) noexcept {
-    if (json.starts_with('"')) json = json.substr(1, json.size() - 2);
-    double value = 0;
-    const auto [end, error] = std::from_chars(json.begin(), json.end(), value);
-    if (error != std::errc() || end != json.end() || !std::isfinite(value)) return std::nullopt;
-    return value;
-}
-
-/// Data sets also write 2026/01/31, or only a month.
-std::optional<std::int64_t> parse_payload_date(std::string text) {
-    std::ranges::replace(text, '/', '-');
-    if (text.size() == std::string_view("2026-01").size()) text += "-01";
-    return parse_date_time(text);
+    return parse_number(json.starts_with('"') ? json.substr(1, json.size() - 2) : json);
 }
 
 std::optional<std::int64_t> time_ms_of(std::string_view payload, std::string_view pointer) {
-    constexpr double seconds_max = 1e11; // As milliseconds, this is in 1973.
-    constexpr double year_0_ms = -62'167'219'200'000;
-    constexpr double year_10000_ms = 253'402'300'800'000;
     const std::string_view json = value_at_pointer(payload, pointer);
-    const auto number = numeric_value_of(json);
-    if (!number) return parse_payload_date(string_value(json).value_or(""));
     // Only the field's name can tell a year from a small number of seconds.
     if (equals_ignoring_case(pointer.substr(pointer.rfind('/') + 1), "year"))
-        return parse_date_time(json_number(*number) + "-01-01");
-    const double time_ms = std::abs(*number) < seconds_max ? *number * 1000 : *number;
-    if (time_ms < year_0_ms || time_ms >= year_10000_ms) return std::nullopt;
-    return static_cast<std::int64_t>(std::floor(time_ms + 0.5));
+        if (const auto year = numeric_value_of(json))
+            return parse_time(json_number(*year) + "-01-01");
+    const auto text = string_value(json);
+    return parse_time(text ? *text : json);
 }
 
 /// Equal values get equal text. An integer keeps its digits, because it may be a long ID.

@@ -21,14 +21,16 @@ bool is_absolute_uri(std::string_view text) {
            is_uri_reference(text);
 }
 
-/// RFC 3339, without the short forms that parse_moment() takes, too.
+/// RFC 3339, without the other forms that parse_moment() accepts.
 bool is_timestamp(std::string_view text) {
     const auto moment = parse_moment(text, 0);
     if (!moment || text.size() < 20 || lower_case(text[10]) != 't' || text[16] != ':') return false;
+    if (text[4] != '-' || text[7] != '-') return false;
     const bool is_leap_second = text[17] == '6';
     if (is_leap_second && *moment / 1000 % 86'400 != 0) return false;
     const auto zone = text.substr(std::min(text.find_first_not_of(".0123456789", 19), text.size()));
-    return zone == "Z" || zone == "z" || (zone.size() == 6 && (zone[0] == '+' || zone[0] == '-'));
+    const bool is_offset = zone.size() == 6 && (zone[0] == '+' || zone[0] == '-') && zone[3] == ':';
+    return zone == "Z" || zone == "z" || is_offset;
 }
 
 bool is_filled(std::string_view text) {

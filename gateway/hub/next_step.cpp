@@ -31,8 +31,8 @@ step next_step(const delivery_state& state) noexcept {
 
     if (!state.may_wait && state.is_caught_up && state.item != next_item::in_transit)
         return step::finish;
-    const bool has_target = !state.may_wait ||
-        has_response || has_fixed_end(state.kind) || state.stale == staleness::repair_located;
+    const bool has_target = !state.may_wait || has_response || has_fixed_end(state.kind) ||
+                            state.stale == staleness::repair_located;
     return has_target ? step::wait_for_any_event : step::wait_for_match;
 }
 

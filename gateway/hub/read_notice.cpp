@@ -17,6 +17,7 @@ std::string read_notice::join(std::string_view separator) const {
         "snapshot-trimmed",
         "search-stopped",
         "series-omitted",
+        "untimed",
         "stale"};
     static_assert(names.size() == static_cast<std::size_t>(omission::stale) + 1);
     std::string text;

@@ -18,6 +18,7 @@ enum class omission : std::uint8_t {
     snapshot_trimmed,
     search_stopped,
     series_omitted, // A read of buckets has more series than its limit.
+    untimed,        // A read of buckets has skipped events without a valid time.
     stale,
 };
 

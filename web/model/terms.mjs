@@ -66,7 +66,7 @@ export const terms = {
     type: "array",
     items: { type: "string" },
     description:
-      "Why the read may omit something: `trimmed`, `compacted`, `rows-lost`, `snapshot-trimmed`, `search-stopped`, `series-omitted` or `stale`. Absent if the read is complete.",
+      "Why the read may omit something: `trimmed`, `compacted`, `rows-lost`, `snapshot-trimmed`, `search-stopped`, `series-omitted`, `untimed` or `stale`. Absent if the read is complete.",
   },
   search: {
     type: "string",

@@ -101,8 +101,8 @@ std::optional<store::offset_t> parse_offset(std::string_view digits) noexcept {
     return value;
 }
 
-std::int64_t read_moment(std::string_view name, std::string_view text) {
-    const auto moment = parse_moment(text, present_moment());
+std::int64_t read_moment(std::string_view name, std::string_view text, std::int64_t earliest) {
+    const auto moment = parse_moment(text, present_moment(), earliest);
     if (!moment)
         throw problem(
             kind::invalid_parameter,

@@ -43,7 +43,8 @@ private:
 [[nodiscard]] std::optional<store::offset_t> parse_offset(std::string_view digits) noexcept;
 
 /// Milliseconds since 1970 of a time or an age (base/moment.hpp). Throws problem invalid-parameter.
-[[nodiscard]] std::int64_t read_moment(std::string_view name, std::string_view text);
+[[nodiscard]] std::int64_t
+read_moment(std::string_view name, std::string_view text, std::int64_t earliest = 0);
 
 /// How many of a list: 100, or what `name` says, at most 1000. Throws problem invalid-parameter.
 /// `what` the list has: "streams".

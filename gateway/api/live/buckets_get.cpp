@@ -67,11 +67,7 @@ read_count(const parameters& query, const std::string& name, int least, int most
 std::optional<std::int64_t> read_period_bound(const parameters& query, std::string_view name) {
     const std::string* const text = query.find(name);
     if (text == nullptr) return std::nullopt;
-    if (const auto time_ms = parse_date_time(*text)) return time_ms;
-    if (const auto age = parse_duration(text->substr(text->starts_with('-') ? 1 : 0));
-        age && age->count() > 0)
-        return present_moment() - age->count();
-    return read_moment(name, *text);
+    return read_moment(name, *text, year_0_ms);
 }
 
 sample_query read_sample_query(const parameters& query) {
@@ -255,6 +251,7 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
 
     notice.add(result.omitted);
     notice.add_if(summary.has_omitted_groups(), store::omission::series_omitted);
+    notice.add_if(summary.untimed_events() > 0, store::omission::untimed);
     add_notice(request, answer, notice);
     notice.add_fields(body);
     if (summary.untimed_events() > 0) body.number("untimed", summary.untimed_events());

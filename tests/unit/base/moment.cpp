@@ -1,6 +1,12 @@
 #include "base/moment.hpp"
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/test/unit_test.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 
 using streamld::parse_moment;
 
@@ -16,6 +22,25 @@ std::int64_t moment_of(std::string_view text) {
 
 BOOST_AUTO_TEST_SUITE(base_moment)
 
+// The chart and the buckets get the same table in integration/reading/times.test.mjs.
+BOOST_AUTO_TEST_CASE(each_time_of_the_shared_table_has_its_meaning) {
+    const char* const fixtures = std::getenv("STREAMLD_TEST_FIXTURES");
+    BOOST_REQUIRE(fixtures != nullptr);
+    std::ifstream file(std::filesystem::path(fixtures) / "times.json");
+    const auto table = boost::json::parse(std::string(std::istreambuf_iterator<char>(file), {}));
+    for (const auto& row : table.as_array()) {
+        const auto& value = row.at("value");
+        const auto text = value.is_string() ? std::string(value.get_string()) : serialize(value);
+        const auto time_ms = streamld::parse_time(text);
+        const boost::json::value found = time_ms ? boost::json::value(*time_ms) : nullptr;
+        BOOST_TEST(found == row.at("ms"), text << " gives " << found);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_parameter_with_15_digits_stays_in_the_far_future) {
+    BOOST_TEST(moment_of("999999999999999") == 999'999'999'999'999);
+}
+
 BOOST_AUTO_TEST_CASE(one_instant_in_the_ways_that_people_write_it) {
     for (const char* const text :
          {"2026-01-31T11:00:00.250Z",
@@ -26,7 +51,12 @@ BOOST_AUTO_TEST_CASE(one_instant_in_the_ways_that_people_write_it) {
           "2026-01-31T12:00:00.250 01:00",
           "2026-01-31T12:00:00.250+0100",
           "2026-01-30T22:30:00.250-12:30",
+          "2026-01-31 11:00:00.250 UTC",
+          "20260131T110000.250Z",
+          "1769857200.25",
           "1769857200250",
+          "1769857200250000",
+          "1769857200250000000",
           "-0s"})
         BOOST_TEST(moment_of(text) == now, text);
 }
@@ -35,6 +65,7 @@ BOOST_AUTO_TEST_CASE(parts_may_be_left_out) {
     BOOST_TEST(moment_of("2026-01-31T11:00") == now - 250);
     BOOST_TEST(moment_of("2026-01-31T12:00+01") == now - 250);
     BOOST_TEST(moment_of("1769857200") == now - 250);
+    BOOST_TEST(moment_of("20260131") == now - 250 - 11 * 3'600'000);
     BOOST_TEST(moment_of("2026-01-31") == now - 250 - 11 * 3'600'000);
 }
 

@@ -1,4 +1,5 @@
-// Reads numbers, times and labels from an event by the rules of gateway/delivery/bucket_sink.cpp.
+// Reads numbers, times and labels from an event by the rules of gateway/buckets/sample_extractor.cpp.
+// The times follow gateway/base/moment.cpp, and both are tested with tests/fixtures/times.json.
 
 import type { StreamEvent } from "../types.js";
 
@@ -10,8 +11,13 @@ export type ChartEvent = Pick<
 
 const numeral = /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 const clock = /([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?/.source;
-const offset = /([-+ ])([01]\d|2[0-3]):?([0-5]\d)?/.source;
-const dateTime = new RegExp(`^(\\d{4}-\\d\\d-\\d\\d)(?:[T ]${clock}|(?! ))(?:Z|${offset})?$`, "i");
+const offset = /([-+ ])([01]\d|2[0-3]):?([0-5]\d)?(?: [a-z]{3,})?/.source;
+const zone = `(?: ?(?:Z|UTC|GMT|(?:UTC|GMT)?${offset}))?`;
+const dateTime = new RegExp(`^(\\d{4}-\\d\\d-\\d\\d)(?:[T ]${clock})?${zone}$`, "i");
+const compactDateTime = /^(\d{4})(\d\d)(\d\d)(?:[T _-]?(\d\d):?(\d\d)(?::?(\d\d))?|(?!-))/i;
+/** YYYYMMDD, YYYYMMDDhhmm or YYYYMMDDhhmmss, with a year from 1700 to 2199. */
+const compactNumber =
+  /^(1[7-9]|2[01])\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(([01]\d|2[0-3])[0-5]\d|\d{6}(\.\d+)?)?$/;
 const [year0Ms, year10000Ms] = [-62_167_219_200_000, 253_402_300_800_000];
 
 export const isContainer = (value: unknown): value is Record<string, unknown> =>
@@ -52,27 +58,45 @@ export function timeOf(value: unknown, pointer = ""): number | undefined {
   const number = numberOf(value);
   if (number === null) return typeof value === "string" ? parseDateTime(value) : undefined;
   if (/\/year$/i.test(pointer)) return parseDateTime(`${number}-01-01`);
-  const ms = Math.abs(number) < 1e11 ? number * 1000 : number;
-  return ms >= year0Ms && ms < year10000Ms ? Math.floor(ms + 0.5) : undefined;
+  if (!compactNumber.test(`${number}`)) return unixTimeMs(number);
+  const ms = parseDateTime(`${Math.floor(number)}`);
+  return ms === undefined ? undefined : ms + Math.round((number % 1) * 1000);
+}
+
+/** The magnitude determines the unit. The small addends compensate for floating-point errors. */
+function unixTimeMs(number: number): number | undefined {
+  const size = Math.abs(number);
+  if ((size >= 1e16 && size < 1e17) || size >= 1e19) return undefined;
+  const ms =
+    size < year10000Ms
+      ? number * (size < 1e11 ? 1000 : 1) + 0.5
+      : number / (size < 1e16 ? 1e3 : 1e6) + 0.0005;
+  return ms < year0Ms ? undefined : Math.floor(ms);
+}
+
+/** Rewrites a compact date, a date with slashes or a month as YYYY-MM-DD. */
+function withHyphens(text: string): string {
+  return text
+    .replace(compactDateTime, (_, year, month, day, ...time) => {
+      const clock = time.slice(0, 3).filter(Boolean).join(":");
+      return `${year}-${month}-${day}${clock && `T${clock}`}`;
+    })
+    .replace(
+      /^(\d{4})[-/](\d\d)(?:[-/](\d\d)|$)/,
+      (_, year, month, day = "01") => `${year}-${month}-${day}`,
+    );
 }
 
 function parseDateTime(text: string): number | undefined {
-  const [
-    ,
-    date,
-    hour = 0,
-    minute = 0,
-    second = 0,
-    fraction = "",
-    sign,
-    zoneHour = 0,
-    zoneMinute = 0,
-  ] = dateTime.exec(text.replaceAll("/", "-").replace(/^\d{4}-\d\d$/, "$&-01")) ?? [];
-  if (!date) return undefined;
+  const [, date, hour, minute = 0, second = 0, fraction = "", sign, zoneHour = 0, zoneMinute = 0] =
+    dateTime.exec(withHyphens(text)) ?? [];
+  // A query string turns a plus sign into a space, but a space after a date introduces the time.
+  if (!date || (sign === " " && !hour)) return undefined;
   const day = new Date(date);
   if (day.getUTCDate() !== Number(date.slice(8))) return undefined;
-  const zone = (sign === "-" ? -1 : 1) * (60 * +zoneHour + +zoneMinute);
-  return day.setUTCHours(+hour, +minute - zone, +second, +fraction.padEnd(3, "0").slice(0, 3));
+  const ahead = (sign === "-" ? -1 : 1) * (60 * +zoneHour + +zoneMinute);
+  const ms = +fraction.padEnd(3, "0").slice(0, 3);
+  return day.setUTCHours(+(hour ?? 0), +minute - ahead, +second, ms);
 }
 
 export function labelOf(event: ChartEvent, json: unknown, by: string): Scalar {
