@@ -9,6 +9,7 @@
 #include "base/text_file.hpp"
 #include "base/utf8.hpp"
 #include "encoding/cloud_event_rules.hpp"
+#include "encoding/json_members.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
 
@@ -124,17 +125,24 @@ read_key(std::optional<std::string_view> header, const std::string* query) {
 }
 
 /// Accepts the content types under which a single JSON event is accepted.
-void choose_elements(const net::request& head, publication& wanted) {
+void choose_elements(const net::request& head, const std::string& each, publication& wanted) {
+    constexpr int pointer_levels_max = 8; // Each level costs one pass over the body.
+    if (each != "element") wanted.array_pointer = each;
+    if (!is_json_pointer(wanted.array_pointer) ||
+        std::ranges::count(each, '/') > pointer_levels_max)
+        throw problem(
+            kind::invalid_parameter,
+            "the JSON Pointer in `each` can have at most 8 levels, and must write a ~ in a name "
+            "as ~0"
+        );
     if (wanted.body == body_kind::tombstone || wanted.wants_cloud_events ||
         head.find("ce-specversion"))
-        throw problem(
-            kind::invalid_parameter, "`each=element` cannot be used for a tombstone or a CloudEvent"
-        );
+        throw problem(kind::invalid_parameter, "`each` cannot split a tombstone or a CloudEvent");
     if (wanted.body == body_kind::text) wanted.request.content_type = store::default_content_type;
     if (wanted.request.is_batch || !store::is_json_type(wanted.request.content_type))
         throw problem(
             kind::unsupported_media_type,
-            "`each=element` requires a JSON array with the Content-Type application/json"
+            "`each` can split a JSON array only if the Content-Type is application/json"
         );
     wanted.body = body_kind::elements;
     wanted.request.is_batch = true;
@@ -157,8 +165,8 @@ void read_publish_options(const net::request& head, const parameters& query, pub
     if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
         wanted.request.is_batch = true;
     if (is_tombstone) wanted.body = body_kind::tombstone;
-    if (const auto* each = query.find("each"); each != nullptr && *each == "element")
-        choose_elements(head, wanted);
+    if (const auto* each = query.find("each"); each != nullptr && selects_elements(*each))
+        choose_elements(head, *each, wanted);
     wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
     wanted.condition = read_head_condition(head);
 }

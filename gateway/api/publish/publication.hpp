@@ -23,7 +23,7 @@ enum class body_kind {
     form,           // What `curl -d` and webhooks send: JSON, or the field `payload` with it.
     lines,          // NDJSON, a payload a line.
     envelope_lines, // NDJSON, {"payload":...,"key"?,"isSnapshot"?} a line.
-    elements,       // A JSON array of payloads, for each=element.
+    elements,       // A JSON array of payloads, for each=element or each=/pointer.
     tombstone,      // None: the event says that its key is deleted.
 };
 
@@ -33,6 +33,7 @@ struct publication {
     std::optional<std::string> key; // Of each event that has none of its own; so is the next.
     bool is_snapshot = false;
     bool wants_cloud_events = false; // ?cloudevents=true
+    std::string array_pointer;       // Where the array of body_kind::elements is in the body.
     head_condition condition;
     store::append_request request; // Without events until add_events().
     // The line of each event behind the first blank line of a batch.
@@ -41,6 +42,11 @@ struct publication {
 
 /// A content type, where several are the same under one name.
 [[nodiscard]] media_type read_media_type(std::string_view text);
+
+/// True if this value of `each` selects the elements of an array.
+[[nodiscard]] inline bool selects_elements(std::string_view each) noexcept {
+    return each == "element" || each.starts_with('/');
+}
 
 /// What the head says of it: judged before the body is read.
 [[nodiscard]] publication

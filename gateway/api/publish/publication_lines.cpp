@@ -10,6 +10,7 @@
 #include "encoding/message_data.hpp"
 #include "store/common/json_text.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -198,6 +199,29 @@ store::new_event event_of_line(
     return event;
 }
 
+/// Validates the body, and returns the array at `pointer`.
+std::string_view find_array(std::string_view body, const std::string& pointer) {
+    // The levels around the elements do not count toward the depth of a payload.
+    const int levels = 1 + static_cast<int>(std::ranges::count(pointer, '/'));
+    if (const auto check = store::check_json(body, store::json_depth_max + levels); !check)
+        throw problem(
+            kind::invalid_payload, "the body is not valid JSON: " + describe_fault(body, check)
+        );
+    const auto value = value_at_pointer(body, pointer);
+    if (value.starts_with('[')) return value;
+    if (pointer.empty())
+        throw problem(
+            kind::invalid_payload,
+            "`each=element` requires a JSON array; if the array is in a field, use each=/FIELD"
+        );
+    throw problem_with_input(
+        kind::invalid_payload,
+        "`each` requires a JSON array at ",
+        quote_input(pointer),
+        value.empty() ? ", but the body has no such field" : ", but that value is not an array"
+    );
+}
+
 } // namespace
 
 store::new_event read_line(
@@ -226,18 +250,8 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
 
 std::vector<store::new_event>
 read_array(std::string_view body, const publication& wanted, const settings& limits) {
-    body = without_byte_order_mark(body);
-    if (const auto check = store::check_json(body, store::json_depth_max + 1); !check)
-        throw problem(
-            kind::invalid_payload, "the body is not valid JSON: " + describe_fault(body, check)
-        );
-    if (!trimmed(body, " \t\r\n").starts_with('['))
-        throw problem(
-            kind::invalid_payload,
-            "`each=element` requires a JSON array; if the array is in a field, extract it with jq "
-            ".FIELD"
-        );
-    const auto elements = read_elements(body, limits.batch_events_max + 1);
+    const auto array = find_array(without_byte_order_mark(body), wanted.array_pointer);
+    const auto elements = read_elements(array, limits.batch_events_max + 1);
     if (elements.empty()) throw problem(kind::invalid_payload, "the array contains no events");
     if (elements.size() > limits.batch_events_max)
         throw problem(

@@ -39,7 +39,10 @@ bool needs_whole_body(const exchange& request) {
 
 split_format choose_split_format(const exchange& request, const publication& wanted) {
     if (const auto* each = request.query.find("each"); each != nullptr && *each != "line")
-        throw problem(kind::invalid_parameter, "`each` must be `line`, `element` or `body`");
+        throw problem(
+            kind::invalid_parameter,
+            "`each` must be `line`, `element`, `body` or a JSON Pointer such as /metrics"
+        );
     if (needs_whole_body(request))
         throw problem(
             kind::invalid_parameter,
@@ -156,7 +159,7 @@ private:
 
 [[gnu::flatten]] bool is_streaming_publish(const exchange& request) {
     if (const auto each = find_in_query(request.raw_query(), "each"))
-        return *each != "body" && *each != "element";
+        return *each != "body" && !selects_elements(*each);
     return has_event_stream_body(request) && request.request().has_body &&
            !needs_whole_body(request);
 }
