@@ -1,7 +1,7 @@
 // Builds what browsers get: the client package, then the dashboard, which is built on it. What the
 // gateway is to serve is gathered in dist/, where its own build takes it from: index.html, assets/,
-// client.js, collection.js, chart.js, worker.js and examples/, each with a compressed twin, and the npm
-// package as client.tgz.
+// client.js, store.js, collection.js, chart.js, worker.js and examples/, each with a compressed twin, and
+// the npm package as client.tgz.
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -18,6 +18,7 @@ await buildDashboard();
 const pages = join(folder, "dashboard/dist/site");
 const site = new Map([
   ["client.js", readModule("index.js")],
+  ["store.js", readModule("served/store.js")],
   ["collection.js", readModule("served/collection.js")],
   ["chart.js", readModule("served/chart.js")],
   ["worker.js", readModule("worker.js")],

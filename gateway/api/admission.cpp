@@ -149,6 +149,11 @@ void check_room(exchange& request) {
     check_address(request);
 }
 
+/// A file ignores its query, because pages add one such as ?v=2 to bypass caches.
+bool serves_file(const route& row) noexcept {
+    return row.answer == &get_module || row.answer == &get_asset || row.answer == &get_example;
+}
+
 /// Durable Streams lets clients add parameters of their own.
 parameters known_parameters(std::string_view query, const route& row) {
     std::string known;
@@ -214,7 +219,7 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
         refuse_mirrored(request.shard, request.names.front());
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
-    if (head.query.empty()) return {&row, std::nullopt};
+    if (head.query.empty() || serves_file(row)) return {&row, std::nullopt};
     request.query = is_durable ? known_parameters(request.raw_query(), row)
                                : parameters(request.raw_query(), row.query_names);
     // The handler checks again for the streams that the query names.

@@ -201,6 +201,24 @@ describe("in a browser, the client", () => {
     });
   }
 
+  it("opens one WebSocket for a list and a table from the served modules", async (t) => {
+    const gateway = await startGateway(t);
+    await publish(gateway, "s", 1, { query: "?key=k" });
+    const page = await open(t, plain(gateway));
+    let sockets = 0;
+    page.on("websocket", () => sockets++);
+
+    await page.evaluate(async () => {
+      const { createStreamStore } = await import("/streamld/store.js");
+      const { createStreamCollection } = await import("/streamld/collection.js");
+      window.views = [createStreamStore("s"), createStreamCollection("s")];
+      for (const view of window.views) view.subscribe(() => {});
+    });
+    await page.waitForFunction(() => window.views[0].getSnapshot().events.length === 1 && window.views[1].getSnapshot().rows.size === 1);
+
+    assert.equal(sockets, 1);
+  });
+
   it("has a connection of its own to a gateway of another origin, though it is to share", async (t) => {
     const site = await startGateway(t);
     const gateway = await startGateway(t, { args: ["--allow-origin", site.base] });

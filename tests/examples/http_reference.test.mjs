@@ -55,7 +55,7 @@ test("http-publish.md and http.md", async (t) => {
     const filesByType = {
       "text/html": ["", "examples/eventsource.html"],
       "text/css": [styleSheet],
-      "text/javascript": ["streamld/client.js", "streamld/collection.js", "streamld/chart.js", "streamld/worker.js"],
+      "text/javascript": ["streamld/client.js", "streamld/collection.js", "streamld/store.js", "streamld/chart.js", "streamld/worker.js"],
       "application/gzip": ["streamld/client.tgz"],
       "application/json": ["openapi.json", "asyncapi.json"],
       "application/ld+json": ["streamld/context.jsonld"],

@@ -22,7 +22,7 @@ export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
   await shrink(`${folder}dist/index.js`);
   await buildExtras("esm", ".js");
-  await buildServedCollection();
+  await buildServedExtras();
   await buildChart("chart", "./index.js");
   await buildChart("served/chart", "./client.js");
 }
@@ -51,15 +51,18 @@ export async function buildForRequire() {
   await buildExtras("cjs", ".cjs");
 }
 
-/** The gateway serves the client as client.js, and no store.js. */
-async function buildServedCollection() {
+/** The gateway serves the client as client.js. The collection imports store.js, so that they share `pageClient`. */
+async function buildServedExtras() {
   const served = {
     name: "served",
     setup({ onResolve }) {
-      onResolve({ filter: /^\.\/index\.js$/ }, () => ({ path: "./client.js", external: true }));
+      onResolve({ filter: /^\.\/(index|store)\.js$/ }, ({ path }) => ({
+        path: path.replace("index", "client"),
+        external: true,
+      }));
     },
   };
-  const entryPoints = { "served/collection": "src/collection.ts" };
+  const entryPoints = { "served/store": "src/store.ts", "served/collection": "src/collection.ts" };
   await build({ ...settings, entryPoints, format: "esm", plugins: [served] });
 }
 

@@ -50,11 +50,7 @@ answer_t answer_replication(exchange& request); // GET /replication
 answer_t show_front_page(exchange& request);   // GET    /
 answer_t get_asset(exchange& request);         // GET    /assets/{file}
 answer_t get_example(exchange& request);       // GET    /examples/{file}
-answer_t get_client(exchange& request);        // GET    /streamld/client.js
-answer_t get_collection(exchange& request);    // GET    /streamld/collection.js
-answer_t get_chart(exchange& request);         // GET    /streamld/chart.js
-answer_t get_worker(exchange& request);        // GET    /streamld/worker.js
-answer_t get_package(exchange& request);       // GET    /streamld/client.tgz
+answer_t get_module(exchange& request);        // GET    /streamld/*.js and client.tgz
 answer_t explain_problem(exchange& request);   // GET    /problems/{slug}
 answer_t get_context(exchange& request);       // GET    /streamld/context.jsonld
 answer_t get_shapes(exchange& request);        // GET    /streamld/model/envelope.ttl

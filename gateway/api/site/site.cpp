@@ -7,6 +7,7 @@
 #include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
+#include "base/percent_encoding.hpp"
 
 #include <algorithm>
 #include <string>
@@ -60,19 +61,6 @@ net::response answer_with(const site_file& file, const exchange& request) {
     return answer;
 }
 
-net::response module_answer(std::string_view name, const exchange& request) {
-    const auto* file = find_site_file(name);
-    if (file == nullptr)
-        throw problem(
-            kind::unknown_path,
-            "this gateway was built without npm, so it does not include the dashboard or the "
-            "browser client"
-        );
-    auto answer = answer_with(*file, request);
-    answer.set("Cache-Control", "no-cache");
-    return answer;
-}
-
 } // namespace
 
 const site_file* find_site_file(std::string_view name) noexcept {
@@ -112,24 +100,19 @@ answer_t get_example(exchange& request) {
     co_return answer;
 }
 
-answer_t get_client(exchange& request) {
-    co_return module_answer("client.js", request);
-}
-
-answer_t get_collection(exchange& request) {
-    co_return module_answer("collection.js", request);
-}
-
-answer_t get_chart(exchange& request) {
-    co_return module_answer("chart.js", request);
-}
-
-answer_t get_worker(exchange& request) {
-    co_return module_answer("worker.js", request);
-}
-
-answer_t get_package(exchange& request) {
-    co_return module_answer("client.tgz", request);
+answer_t get_module(exchange& request) {
+    // The path has matched a route, so its encoding is valid.
+    const auto path = percent_decode(request.request().path, false).value_or("");
+    const auto* file = find_site_file(path.substr(path.rfind('/') + 1));
+    if (file == nullptr)
+        throw problem(
+            kind::unknown_path,
+            "this gateway was built without npm, so it does not include the dashboard or the "
+            "browser client"
+        );
+    auto answer = answer_with(*file, request);
+    answer.set("Cache-Control", "no-cache");
+    co_return answer;
 }
 
 } // namespace streamld::api

@@ -54,6 +54,18 @@ describe("the embedded site", () => {
     }
   });
 
+  test("a script ignores its query", async () => {
+    const modules = ["client", "store", "collection", "chart", "worker"].map((name) => `/streamld/${name}.js`);
+    for (const path of [...modules, ...(await assets())]) {
+      const { bytes } = await call(gateway, "GET", path);
+      for (const query of ["?v=2", "?1769846400", "?v=1&v=%"]) {
+        const response = await call(gateway, "GET", path + query);
+        assert.equal(response.status, 200, path + query);
+        assert.ok(response.bytes.equals(bytes), path + query);
+      }
+    }
+  });
+
   test("there is nothing beside it", async () => {
     for (const path of ["/assets/none.js", "/assets/..%2Findex.html", "/assets/", "/index.html", "/examples/", "/examples/none.html"]) {
       assertProblem(await call(gateway, "GET", path), 404, "unknown-path");

@@ -31,6 +31,7 @@ constexpr std::string_view not_described[] = {
     "/streamld/client.js",
     "/streamld/chart.js",
     "/streamld/collection.js",
+    "/streamld/store.js",
     "/streamld/worker.js",
     "/streamld/client.tgz",
     "/streamld/mirror",
