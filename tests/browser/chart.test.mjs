@@ -118,6 +118,24 @@ describe("the chart view", () => {
     ]);
   });
 
+  test("offers an aggregate and a step, and writes them into the HTML", async (t) => {
+    const gateway = await startGateway(t);
+    await publishBatch(
+      gateway,
+      "s",
+      [1, 2, 6, 8].map((n) => ({ date: `2020-01-0${n < 5 ? 1 : 2}T0${n}:00`, n })),
+    );
+    const page = await open(t, linkTo(gateway, "s", "/chart"));
+
+    await page.getByLabel("Aggregate").selectOption("Mean");
+    await page.getByLabel("Step").selectOption("1d");
+    await page.reload();
+
+    await showsChart(page, "n, mean per day", "min 1.5 · max 7");
+    await page.getByRole("button", { name: "Embed" }).click();
+    assert.match(await page.locator(".plots code").innerText(), / time="\/date" aggregate="mean" step="1d" since="all">/);
+  });
+
   for (const [device, select] of Object.entries(selectSecondHalf))
     test(`zooms by ${device}, keeps the zoom in the address, and resets it`, async (t) => {
       const gateway = await startGateway(t);

@@ -11,9 +11,12 @@ import { generator } from "../support/random.mjs";
 import { load } from "./support/sources.mjs";
 
 const modules = await Promise.all(
-  ["table", "line", "scene", "sample", "defaults", "settings"].map((name) => load(`../../client/src/chart/${name}.ts`)),
+  ["table", "line", "scene", "sample", "defaults", "settings", "advice", "text", "palette"].map((name) => load(`../../client/src/chart/${name}.ts`)),
 );
-const { Table, bucketOf, Line, sceneOf, Sample, choose, settingsOf, formatList, selectorSeparator } = Object.assign({}, ...modules);
+const { Table, bucketOf, Line, sceneOf, Sample, choose, settingsOf, formatList, selectorSeparator, advise, formatOf, Palette } = Object.assign(
+  {},
+  ...modules,
+);
 
 const [start, day] = [1.8e9, 86_400];
 const times = (length, make) => Array.from({ length }, (_, index) => make(index)).flat();
@@ -72,6 +75,10 @@ test("buckets that live events continue equal those of the gateway", async (t) =
     const [live, fresh] = [new Table(query, responses[index]), new Table(query, await read(query))];
     for (const one of events) live.add({ ...one, stream: one.streamId });
     assert.deepEqual(countsOf(live), countsOf(fresh));
+    // The next test compares the means, whose rounding can differ.
+    for (const { series } of [...live.groups.values(), ...fresh.groups.values()])
+      for (const bucket of series.flatMap((one) => [...one.values()])) bucket.mean = 0;
+    for (const { incomplete } of [live, fresh]) incomplete.delete("untimed");
     if (query.fields.length > 0) assert.deepEqual(live, fresh);
   }
 });
@@ -127,7 +134,7 @@ test("a sliding period keeps its step, and counts the samples on its axis", () =
   }
 });
 
-test("a count is 0 for a step without events", () => {
+test("a count is 0 for a step without events, and omits the unfinished step", () => {
   const table = tableOf(
     [0, 1, 25].map((second) => event(second, "text")),
     [],
@@ -135,7 +142,50 @@ test("a count is 0 for a step without events", () => {
 
   const [{ title, lines }] = sceneOf(table, { now: 1000 * (start + 35), since: 0, until: Infinity }).figures;
 
-  assert.deepEqual([title, ...lines[0].line.buckets.map(({ last }) => last)], ["Events per 10 seconds", 2, 0, 1, 0]);
+  assert.deepEqual([title, ...lines[0].line.buckets.map(({ last }) => last)], ["Events per 10 seconds", 2, 0, 1]);
+});
+
+test("a total omits the step that the period cuts, and says so if it has no whole step", () => {
+  const table = tableOf(times(30, (second) => (second < 5 ? [] : event(second, 2))));
+  const sumsAt = (since, now) => {
+    const [{ title, lines }] = sceneOf(
+      table,
+      { now: 1000 * (start + now), since: 1000 * (start + since), until: Infinity },
+      { aggregate: "sum" },
+    ).figures;
+    return [title, ...lines[0].line.buckets.map(({ last }) => last)];
+  };
+
+  assert.deepEqual(sumsAt(5, 29.5), ["Payload, sum per 10 seconds", 20]);
+  assert.deepEqual(sumsAt(25, 29.5).at(0), "Payload, sum per 10 seconds so far");
+});
+
+test("values are rounded, but keep four significant digits and the differences within a plot", () => {
+  for (const [value, spread, unit, decimals, text] of [
+    [153.718708811284, 100, undefined, undefined, "153.72"],
+    [1234567.891, 1e6, "ms", undefined, "1,234,567.89 ms"],
+    [0.000123456789, 1, undefined, undefined, "0.0001235"],
+    [52.5200081234, 0.00003, undefined, undefined, "52.520008"],
+    [0, 0, "%", undefined, "0%"],
+    [1.23456789e-9, 0, undefined, undefined, "1.235e-9"],
+    [2, 1, "°C", 1, "2.0 °C"],
+    [-0.004, 1, undefined, 2, "0.00"],
+  ])
+    assert.equal(formatOf(unit, decimals, spread)(value), text);
+});
+
+test("a series keeps its style while others come and go", () => {
+  const palette = new Palette();
+
+  assert.deepEqual(
+    [palette.assign(["b", "c"]), palette.assign(["a", "c"])],
+    [
+      [0, 1],
+      [2, 1],
+    ],
+  );
+  const styles = palette.assign([...times(49, (n) => `new ${n}`), "c"]);
+  assert.deepEqual([new Set(styles).size, Math.max(...styles), styles.at(-1)], [50, 49, 1]);
 });
 
 const dice = generator(1);
@@ -166,18 +216,47 @@ for (const [name, expected, make] of [
   ["daily weather", "/n by  at /date", (i) => event(0, { date: dateOf(i), weather: word(), n: 1 })],
   ["a data set sorted by series", "/n by /x at /date", (i) => event(0, { date: dateOf(i % 50), x: `x${i < 50}`, n: 1 })],
   ["a timestamp that is current", "/n by  at stored", (i) => event(i, { ts: start + i - 1, n: 1 })],
+  ["a local time", "/n by  at stored", (i) => event(60 * i, { Time: start + 60 * i + (i < 50 ? 3600 : 7200), n: 1 })],
+  ["a slow clock and a stray date", "/n by  at stored", (i) => event(i, { ts: i === 90 ? 2.08e9 : start + i - 3, n: 1 })],
+  ["a shipper", "/n by  at stored", (i) => event(10 * Math.ceil(i / 10), { ts: start + i - 2, n: 1 })],
+  ["hourly uploads", "/n by  at /ts", (i) => event(3600 * Math.ceil(i / 60), { ts: start + 60 * i, n: 1 })],
+  ["a short recording", "/n by  at /ts", (i) => event(0, { ts: 1.6e9 + i / 10, n: 1 })],
+  ["an import in a slow loop", "/n by  at /date", (i) => event(3 * i, { date: dateOf(i), n: 1 })],
+  ["a thermostat's cycle", "/n by  at stored", (i) => event(300 * i, { heating: i % 2 ? "ON" : "OFF", n: 1 })],
+  ["irregular turns", "/n by  at stored", (i) => event(i * i + (i % 7) * 60 * i, { door: "ab"[i % 2], n: 1 })],
+  ["turns within batches", "/n by  at stored", (i) => times(2, (k) => event(10 * i, { x: "ab"[k], n: 1 }))],
+  ["batches with their own time", "/n by /x at stored", (i) => times(2, (k) => event(10 * i + 3, { ts: start + 10 * i, x: "ab"[k], n: 1 }))],
+  ["consecutive versions", "/n by  at stored", (i) => event(i, { firmware: i < 50 ? "a" : "b", n: 1 })],
+  ["irregular topics", "/n by /topic at stored", (i) => event(i + dice.real(), { topic: word(), n: 1 })],
   ["a duration and a boot time", "/time by  at stored", (i) => event(i, { time: i, booted_at: 1.7e9 + (i >> 6) })],
   ["a failing probe", "/ms by  at stored", (i) => event(i, { ms: null })],
   ["arrays of objects", " by  at stored", (i) => event(i, [{ n: 1 }])],
   [
     "collectd",
-    "/values/0 by /host,/plugin,/plugin_instance,/type,/type_instance at /time",
+    "/values/0 by /host,/plugin,/plugin_instance,/type,/type_instance at stored",
     (i) => times(2, (core) => event(10 * i + 20, collectd(start + 10 * i, `${core}`))),
   ],
 ])
   test(`the defaults fit ${name}`, () => {
     const { fields, by, time } = choose({}, new Sample(times(100, make)));
     assert.equal(`${fields} by ${by} at ${time}`, expected);
+  });
+
+const irregular = (make) => (i) => event(i * 20 + 19 * dice.real(), make(dice.between(0, 2)));
+
+for (const [name, attributes, expected, make] of [
+  ["sources without a telling name", {}, /set by="\/id"/, irregular((k) => ({ id: k, n: 20 * k + dice.real() }))],
+  ["numbered sensors", { field: "/n" }, /set by="\/sensor"/, irregular((k) => ({ sensor: k, n: dice.real() }))],
+  ["an explicit by", { by: "none" }, /^$/, irregular((k) => ({ id: k, n: 20 * k }))],
+  ["a label that explains nothing", {}, /^$/, irregular((k) => ({ sky: `sky${k}`, n: dice.real() }))],
+  ["booleans", { field: "/up" }, /such as true, are not numbers/, (i) => event(i, { up: true })],
+  ["numbers with units", { field: "/cpu" }, /such as "1.5%", are not numbers/, (i) => event(i, { cpu: "1.5%" })],
+  ["an array", {}, /\?each=element /, (i) => event(i, [{ n: 1 }])],
+  ["a batch inside an object", {}, /\?each=\/a%26b\/metrics /, (i) => event(i, { links: [{}], "a&b": { metrics: [{ n: 1 }, { n: 2 }] } })],
+])
+  test(`the advice for ${name}`, () => {
+    const [settings, sample] = [settingsOf((attribute) => attributes[attribute]), new Sample(times(100, make))];
+    assert.match(advise(settings, sample, choose(settings, sample)).join(" "), expected);
   });
 
 test("an attribute holds any list of fields", () => {

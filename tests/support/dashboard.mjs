@@ -23,7 +23,7 @@ export async function publishRows(gateway, stream, rows) {
 /** Stops the gateway, lets `change` use another one on the same store, and starts the first again. */
 export async function duringOutage(t, gateway, page, change) {
   await gateway.kill9();
-  await page.getByText("No connection", { exact: true }).waitFor();
+  await page.getByText("No connection", { exact: true }).first().waitFor();
   const other = await startGateway(t, { store: gateway.store });
   await change(other);
   await other.stop();

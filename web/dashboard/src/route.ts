@@ -15,10 +15,12 @@ export interface RowsRoute extends RowOrder {
 export interface ChartRoute {
   readonly view: "chart";
   readonly stream: string;
-  /** JSON Pointers, or none to count events. If this or one of the next three is undefined, the chart chooses. */
+  /** JSON Pointers, or none to count events. If this or one of the next five is undefined, the chart chooses. */
   readonly fields?: readonly string[] | undefined;
   readonly by?: readonly string[] | undefined;
   readonly time?: string | undefined;
+  readonly aggregate?: string | undefined;
+  readonly step?: string | undefined;
   readonly period?: string | undefined;
   readonly zoom?: string | undefined;
   readonly hide?: readonly string[] | undefined;
@@ -99,6 +101,8 @@ function chartOf(stream: string, options: URLSearchParams): ChartRoute {
     fields: selectors("field"),
     by: selectors("by"),
     time: get("time"),
+    aggregate: get("aggregate"),
+    step: get("step"),
     period: get("period"),
     zoom: get("zoom"),
     hide: list("hide"),

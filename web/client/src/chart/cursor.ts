@@ -1,7 +1,7 @@
 // Points at a time and selects a period, by mouse, touch or keyboard. Positions are shares of the plot's width.
 
 import { part } from "./dom.js";
-import type { Range } from "./scene.js";
+import type { Range } from "./table.js";
 
 const dragMinPixels = 8;
 const moves: Readonly<Record<string, number>> = {

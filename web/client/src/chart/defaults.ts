@@ -2,15 +2,18 @@
 
 import { numberOf, timeOf } from "./payload.js";
 import { distinct, type Sample, shareOf, wordsOf } from "./sample.js";
+import {
+  findEventTimes,
+  followsStorage,
+  individualStorageTimes,
+  offsetsOf,
+} from "./sample_time.js";
 import type { Settings } from "./settings.js";
 import { findSources, namesSource } from "./sources.js";
 import type { ChartChoices } from "./types.js";
 
 const timeName = /\b(t|ts|dt|time|timestamp|date|datetime|epoch|at|when|created|updated)\b/;
-const eventTimeName = /^(t|ts|time|timestamp|date|datetime)$/;
 const bookkeepingName = /^(seq|sequence|interval|version|year|month|day|hour|ts|timestamp)$/;
-/** A time in whole seconds differs from the time of storage by up to one second. */
-const delayMaxMs = 1500;
 const hourMs = 3_600_000;
 
 export function choose(settings: Settings, sample: Sample): ChartChoices {
@@ -37,17 +40,19 @@ export function choose(settings: Settings, sample: Sample): ChartChoices {
     (name) => sample.values(name).length === 0 && !labels.includes(name),
   );
   const fields = settings.fields ?? (measures.length > 0 ? measures : failing).slice(0, 3);
-  const time = settings.time ?? chooseTime(sample, times);
-  const payloadTimes =
-    time === "stored" ? undefined : sample.column(time).map((value) => timeOf(value, time) ?? NaN);
+  const eventTimes = findEventTimes(sample, times);
+  // The time of storage is preferred, because it is never wrong, and the gateway then reads only the period.
+  const isStorageRight = eventTimes.some((name) => followsStorage(sample, name));
+  const time = settings.time ?? (isStorageRight ? undefined : eventTimes[0]) ?? "stored";
+  const measuredAt = time === "stored" ? eventTimes[0] : time;
   const by =
     settings.by ??
     findSources(
       sample,
       labels.filter((name) => !fields.includes(name)),
-      payloadTimes,
+      measuredAt === undefined ? individualStorageTimes(sample) : sample.times(measuredAt),
     );
-  const isImport = payloadTimes?.some((at, row) => (sample.storedAt[row] ?? 0) - at > hourMs);
+  const isImport = shareOf(offsetsOf(sample, time), (offset) => offset < -hourMs) > 0.1;
   const since = settings.since ?? (isImport || settings.until ? "all" : "-1h");
   // A small integer, such as the number of a core, can name a series if the user says so.
   const codes = measures.filter(
@@ -86,22 +91,4 @@ function isLabel(sample: Sample, name: string): boolean {
   // collectd names a core with a string such as "0". Other numeric strings are measurements.
   const isNumbered = (value: unknown) => namesSource(name) && /^\d+$/.test(`${value}`);
   return shareOf(values, (value) => numberOf(value) === null || isNumbered(value)) > 0.75;
-}
-
-/** Prefers the time of storage, because the gateway then reads only the events of the period. */
-function chooseTime(sample: Sample, times: readonly string[]): string {
-  const differs = (name: string) =>
-    shareOf(
-      sample.column(name),
-      (value, row) =>
-        Math.abs((timeOf(value, name) ?? NaN) - (sample.storedAt[row] ?? 0)) > delayMaxMs,
-    ) > 0.05;
-  const varying = times.filter((name) => distinct(sample.values(name)) > 1);
-  const named = varying.filter((name) => eventTimeName.test(wordsOf(name)));
-  // A time that rarely changes, such as that of the last boot, is not the time of the event.
-  const candidates =
-    named.length > 0
-      ? named
-      : varying.filter((name) => distinct(sample.values(name)) > distinct(sample.storedAt) / 2);
-  return (candidates.every(differs) ? candidates[0] : undefined) ?? "stored";
 }

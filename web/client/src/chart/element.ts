@@ -2,9 +2,9 @@
 
 import { Feed } from "./feed.js";
 import type { Access } from "./requests.js";
-import type { Range } from "./scene.js";
-import { formatList, parseList, settingsOf } from "./settings.js";
+import { appearanceOf, formatList, parseList, type Settings, settingsOf } from "./settings.js";
 import { adoptStyles } from "./styles.js";
+import type { Range } from "./table.js";
 import type { ChartChoices, StreamldChartElement } from "./types.js";
 import { View } from "./view.js";
 
@@ -16,7 +16,7 @@ const drawIntervalMs = 250;
 
 export class ChartElement extends Base implements StreamldChartElement {
   static readonly observedAttributes =
-    "stream match field count by time since until zoom hide key keys key-prefix where token url".split(
+    "stream match field count by time aggregate step label unit decimals since until zoom hide key keys key-prefix where token url".split(
       " ",
     );
   choices: ChartChoices | undefined;
@@ -103,10 +103,14 @@ export class ChartElement extends Base implements StreamldChartElement {
     const inputs = [JSON.stringify(settings), ...Object.values(access)];
     if (!this.#feed || inputs.some((input, index) => input !== this.#inputs[index])) {
       this.#inputs = inputs;
-      this.#feed?.close();
+      const previous = this.#feed;
+      previous?.close();
       this.#feed = new Feed(access, settings, this.clientWidth || innerWidth, () =>
         this.#requestDraw(),
       );
+      const seriesOf = ({ stream, match, by }: Settings) => JSON.stringify([stream, match, by]);
+      if (previous && seriesOf(previous.settings) === seriesOf(settings))
+        this.#feed.palette = previous.palette;
     }
     this.#draw();
   }
@@ -133,9 +137,13 @@ export class ChartElement extends Base implements StreamldChartElement {
     clearTimeout(this.#timer);
     // The period slides, and the page's colours can change, even if no event arrives.
     this.#timer = setTimeout(() => this.#draw(), 1000);
+    feed.checkClock();
     feed.table?.dropBefore(feed.period.since);
     if (!document.hidden || !feed.table)
-      this.#view?.show(feed, parseList(this.#get("hide")) ?? [], Boolean(this.#get("zoom")));
+      this.#view?.show(
+        feed,
+        appearanceOf((name) => this.#get(name)),
+      );
     if (!feed.choices || feed.choices === this.choices) return;
     this.choices = feed.choices;
     this.dispatchEvent(new Event("choices"));

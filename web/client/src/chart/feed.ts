@@ -6,19 +6,23 @@ import type { StreamldError } from "../index.js";
 import type { EventPage } from "../records.js";
 import { watchdog } from "../timers.js";
 import type { StreamEvent, SubscriptionState } from "../types.js";
+import { advise, describeGuesses } from "./advice.js";
+import { aggregates } from "./aggregates.js";
 import { borrowClient } from "./clients.js";
 import { choose } from "./defaults.js";
+import { loadTable } from "./load.js";
+import { Palette } from "./palette.js";
 import { type Access, Requests } from "./requests.js";
 import { Sample } from "./sample.js";
+import { compare, idOf } from "./scene.js";
 import { resolveTime, type Settings } from "./settings.js";
 import { followStream } from "./shared_stream.js";
-import { type BucketsResponse, groupsMax, Table } from "./table.js";
+import { type BucketsResponse, groupsMax, type Table } from "./table.js";
 import type { ChartChoices } from "./types.js";
 
 /** A stream with fewer events is young, and its defaults can still change. */
 const sampleSize = 500;
-/** This many buckets compress to less than 200 KB, even if all values have full precision. */
-const bucketsWanted = 3400;
+const clockJumpMs = 5000;
 const connectingMaxMs = 3000;
 /** The events of a transaction appear later than their time of storage. */
 const commitDelayMaxMs = 60_000;
@@ -37,9 +41,11 @@ export class Feed {
   error = "";
   table: Table | undefined;
   choices: ChartChoices | undefined;
-  hasObjectArrays = false;
+  guesses = "";
+  advice: readonly string[] = [];
+  palette = new Palette();
+  readonly settings: Settings;
   readonly #access: Access;
-  readonly #settings: Settings;
   readonly #requests: Requests;
   readonly #width: number;
   readonly #changed: () => void;
@@ -50,27 +56,40 @@ export class Feed {
   #loadedAt = 0;
   /** How many milliseconds the gateway's clock is ahead of the browser's. */
   #clockOffset = 0;
+  #clockOrigin = clockOrigin();
+  /** How far ahead of the present a payload time can be without being a mistake. */
+  #leadMs = Infinity;
 
   constructor(access: Access, settings: Settings, width: number, changed: () => void) {
     this.#access = access;
-    this.#settings = settings;
+    this.settings = settings;
     this.#requests = new Requests(access, settings);
     this.#width = width;
     this.#changed = changed;
-    if (!settings.stream !== !settings.match) this.#start(0);
-    else [this.state, this.error] = ["stopped", "set either the attribute stream or match"];
+    this.error = findMistake(settings) ?? "";
+    if (this.error) this.state = "stopped";
+    else this.#start(0);
   }
 
   /** A period without an end slides with the gateway's clock. A missing bound is infinite. */
   get period() {
     const now = Date.now() + this.#clockOffset;
-    const { until } = this.#settings;
+    const { until } = this.settings;
     const since = resolveTime(this.choices?.since, until ? this.#loadedAt : now) ?? -Infinity;
     return { now, since, until: resolveTime(until, this.#loadedAt) ?? Infinity };
   }
 
   close(): void {
     this.#attempt.abort();
+  }
+
+  /** Loads again after the browser's clock has been set or the machine has slept, because the offset is then unknown. */
+  checkClock(): void {
+    const jump = clockOrigin() - this.#clockOrigin;
+    if (Math.abs(jump) < clockJumpMs) return;
+    this.#clockOrigin += jump;
+    this.#clockOffset -= jump;
+    if (this.table && this.state !== "stopped") this.#start(0);
   }
 
   #start(delayMs: number): void {
@@ -81,7 +100,7 @@ export class Feed {
     const run = async () => {
       await pause(delayMs, signal);
       const sample = await this.#readSample(signal);
-      await this.#load(sample, choose(this.#settings, sample), signal);
+      await this.#load(sample, choose(this.settings, sample), signal);
       await this.#watchDefaults(sample, signal);
     };
     run().catch((error) => this.#fail(error, signal));
@@ -100,47 +119,58 @@ export class Feed {
   }
 
   async #load(sample: Sample, choices: ChartChoices, signal: AbortSignal): Promise<void> {
-    const { fields, by, time, since } = choices;
-    const affordable = Math.floor(bucketsWanted / (fields.length * sample.groups(by).length || 1));
-    const steps = fields.length > 0 ? Math.max(300, Math.min(this.#width, affordable)) : 150;
-    const query = {
-      field: fields,
-      by,
-      time: time === "stored" ? undefined : time,
-      since: since === "all" ? undefined : since,
-      until: this.#settings.until,
-      steps,
-      limit: groupsMax,
-    };
-    const response = await this.#requests.get<BucketsResponse>("buckets", query, signal);
+    const loaded = await loadTable(
+      this.#requests,
+      this.settings,
+      sample,
+      choices,
+      this.#width,
+      signal,
+    );
+    const { response, table } = loaded;
     if (
       response.series.length === 0 &&
       sample.storedAt.length > 0 &&
-      query.since &&
-      !this.#settings.since
+      choices.since !== "all" &&
+      !this.settings.since
     )
       return this.#load(sample, { ...choices, since: "all" }, signal);
     signal.throwIfAborted();
     this.#loadedAt = response.nowMs;
     this.#clockOffset = response.nowMs - Date.now();
+    this.#clockOrigin = clockOrigin();
     this.choices = choices;
-    this.hasObjectArrays = sample.hasObjectArrays && !this.#settings.fields;
-    this.table = new Table({ fields, by, time, steps }, response);
+    this.guesses = describeGuesses(this.settings, choices);
+    this.advice = advise(this.settings, sample, choices);
+    this.#reserveStyles(sample, choices.by);
+    this.#leadMs = loaded.leadMs;
+    this.table = table;
     // The cursor of a past period is at its end, so a subscription would download all later events.
-    const isPast = time === "stored" && this.period.until < response.nowMs - commitDelayMaxMs;
+    const isPast =
+      choices.time === "stored" && this.period.until < response.nowMs - commitDelayMaxMs;
     this.#setState(isPast ? "live" : "loading");
-    if (!isPast) this.#follow(this.table, response, signal);
+    if (!isPast) this.#follow(table, response, signal);
+  }
+
+  /** The sample does not depend on the period, so its series get the same colors in every chart of the stream. */
+  #reserveStyles(sample: Sample, by: readonly string[]): void {
+    const groups = sample
+      .groups(by)
+      .slice(0, groupsMax)
+      .map(([row = 0]) => ({ labels: by.map((name) => sample.column(name)[row]) }))
+      .sort((a, b) => compare(idOf(a), idOf(b)));
+    this.palette.assign(groups.map(({ labels }) => JSON.stringify(labels)));
   }
 
   #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {
-    const { stream, match, filter } = this.#settings;
+    const { stream, match, filter } = this.settings;
     const client = borrowClient(this.#access, signal);
     const onError = (error: unknown) => this.#fail(error, signal);
     const listeners = {
       signal,
       onEvent: (event: StreamEvent) => {
-        const { since, until } = this.period;
-        table.add(event, since, until);
+        const { now, since, until } = this.period;
+        table.add(event, since, until, now + this.#leadMs);
         this.#received += 1;
         this.#changed();
       },
@@ -171,11 +201,7 @@ export class Feed {
   /** Reads the sample again after the load, and then whenever a young stream has grown by a quarter. */
   async #watchDefaults(first: Sample, signal: AbortSignal): Promise<void> {
     const outcomeOf = (sample: Sample) =>
-      JSON.stringify([
-        choose(this.#settings, sample),
-        sample.hasObjectArrays,
-        sample.storedAt.length > 0,
-      ]);
+      JSON.stringify([choose(this.settings, sample), sample.storedAt.length > 0]);
     let size = first.storedAt.length;
     for (let due = 0; size < sampleSize && due < sampleSize; ) {
       await pause(250, signal);
@@ -183,6 +209,7 @@ export class Feed {
       const received = this.#received;
       const sample = await this.#readSample(signal);
       if (outcomeOf(sample) !== outcomeOf(first)) return this.#start(0);
+      if (this.choices) this.advice = advise(this.settings, sample, this.choices);
       size = sample.storedAt.length;
       due = received + Math.max(1, size / 4, received / 4);
     }
@@ -208,6 +235,16 @@ export class Feed {
     this.state = state;
     this.#changed();
   }
+}
+
+/** Changes only if the clock is set, or if the machine sleeps. */
+const clockOrigin = (): number => Date.now() - performance.now();
+
+function findMistake({ stream, match, aggregate }: Settings): string | undefined {
+  if (!stream === !match) return "set either the attribute stream or match";
+  if (aggregate && !Object.hasOwn(aggregates, aggregate))
+    return "the attribute aggregate must be mean, sum, min or max";
+  return undefined;
 }
 
 async function pause(delayMs: number, signal: AbortSignal): Promise<void> {

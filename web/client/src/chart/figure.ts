@@ -5,9 +5,9 @@ import { part, setText } from "./dom.js";
 import { Legend } from "./legend.js";
 import type { Line } from "./line.js";
 import { Plot } from "./plot.js";
-import type { NamedLine, Range } from "./scene.js";
-import type { Bucket } from "./table.js";
-import { formatPeriod, formatValue } from "./text.js";
+import type { NamedLine } from "./scene.js";
+import type { Bucket, Range } from "./table.js";
+import { type Format, formatOf, formatPeriod } from "./text.js";
 
 export interface Actions {
   toggle(id: string): void;
@@ -19,6 +19,8 @@ interface Content {
   readonly title: string;
   readonly lines: readonly NamedLine[];
   readonly hidden: readonly string[];
+  readonly unit?: string | undefined;
+  readonly decimals?: number | undefined;
   readonly range: Range;
   /** The time of the legend's values while the user points at none. */
   readonly now: number;
@@ -33,6 +35,7 @@ export class Figure {
   readonly #plot: Plot;
   #content: Content = { title: "", lines: [], hidden: [], range: [0, 1], now: 0 };
   #extremes = "";
+  #format: Format = String;
 
   constructor({ toggle, zoom }: Actions) {
     this.#legend = new Legend(toggle);
@@ -54,7 +57,9 @@ export class Figure {
     const high = buckets.reduce((most, { max }) => Math.max(most, max), -Infinity);
     const absence =
       visible.length < content.lines.length ? "The values are hidden" : "No values in this period";
-    this.#extremes = low > high ? absence : `min ${formatValue(low)} · max ${formatValue(high)}`;
+    const format = formatOf(content.unit, content.decimals, high - low);
+    this.#format = format;
+    this.#extremes = low > high ? absence : `min ${format(low)} · max ${format(high)}`;
     this.element.setAttribute("aria-label", content.title);
     setText(this.#title, content.title);
     this.#plot.show(visible, content.range, [low, high]);
@@ -80,7 +85,7 @@ export class Figure {
         position === undefined ? [line.current(now)] : [buckets[index]?.min, buckets[index]?.max];
       return (
         [...new Set(shown)]
-          .flatMap((value) => (typeof value === "number" ? formatValue(value) : []))
+          .flatMap((value) => (typeof value === "number" ? this.#format(value) : []))
           .join(" to ") || "–"
       );
     });

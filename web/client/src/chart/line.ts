@@ -1,5 +1,6 @@
 // Decides which samples of a series are connected, and where the series has a value.
 
+import { quantile } from "./sample.js";
 import type { Bucket } from "./table.js";
 
 export type Point = readonly [time: number, value: number];
@@ -12,8 +13,7 @@ const outageMinMs = 2000;
 const neighbours = 10;
 
 /** The upper quartile ignores both the short intervals within bursts and the few long ones of outages. */
-const usualOf = (intervals: readonly number[]): number =>
-  [...intervals].sort((a, b) => a - b)[Math.floor(0.75 * (intervals.length - 1))] ?? 0;
+const usualOf = (intervals: readonly number[]): number => quantile(intervals, 0.75);
 
 /** A run lasts longer than a burst. */
 const holdsRun = ({ count, firstAtMs, lastAtMs }: Bucket) =>
@@ -25,8 +25,11 @@ export class Line {
   readonly #intervals: readonly number[];
   readonly #usual: number;
   readonly #stepMs: number;
+  readonly #isAggregated: boolean;
 
-  constructor(buckets: Iterable<Bucket>, stepMs: number) {
+  /** An aggregated line has one point in the middle of each bucket. */
+  constructor(buckets: Iterable<Bucket>, stepMs: number, isAggregated = false) {
+    this.#isAggregated = isAggregated;
     this.buckets = [...buckets].sort((a, b) => a.firstAtMs - b.firstAtMs);
     this.#intervals = this.buckets
       .slice(1)
@@ -39,7 +42,7 @@ export class Line {
   segments(): Point[][] {
     const segments: Point[][] = [];
     this.buckets.forEach((bucket, index) => {
-      pointsOf(bucket).forEach((point, place) => {
+      (this.#isAggregated ? centerOf : pointsOf)(bucket).forEach((point, place) => {
         // The position of a null within its bucket is unknown, so no points of that bucket are connected.
         const isJoined = place === 0 ? this.#joinsNext(index - 1) : bucket.nulls === 0;
         if (isJoined) segments.at(-1)?.push(point);
@@ -93,6 +96,9 @@ export class Line {
     return silence > intervalsMax * usualOf(nearby);
   }
 }
+
+const centerOf = ({ last, firstAtMs, lastAtMs }: Bucket): Point[] =>
+  last === null ? [] : [[(firstAtMs + lastAtMs) / 2, last]];
 
 function pointsOf({ count, min, max, first, firstAtMs, last, lastAtMs }: Bucket): Point[] {
   if (count === 0) return [];

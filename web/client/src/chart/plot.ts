@@ -2,8 +2,9 @@
 
 import uPlot from "uplot";
 import { part } from "./dom.js";
-import type { NamedLine, Range } from "./scene.js";
+import type { NamedLine } from "./scene.js";
 import { lineStyle } from "./styles.js";
+import type { Range } from "./table.js";
 import { formatTick, formatValue } from "./text.js";
 
 export class Plot {

@@ -1,6 +1,6 @@
 // A sample of recent events as columns, from which the chart chooses its defaults.
 
-import { type ChartEvent, isContainer, jsonOf, namesOf, type Scalar } from "./payload.js";
+import { type ChartEvent, isContainer, jsonOf, namesOf, type Scalar, timeOf } from "./payload.js";
 
 const columnsMax = 200;
 const arrayElementsMax = 16;
@@ -10,7 +10,8 @@ export type Column = readonly (Scalar | undefined)[];
 
 export class Sample {
   readonly storedAt: readonly number[];
-  hasObjectArrays = false;
+  /** The length of each array of objects, by its pointer. */
+  readonly #objectArrays = new Map<string, number>();
   readonly #columns = new Map<string, (Scalar | undefined)[]>();
 
   constructor(all: readonly ChartEvent[]) {
@@ -28,6 +29,11 @@ export class Sample {
     return [...this.#columns.keys()];
   }
 
+  /** The pointer of the longest array of objects. */
+  get objectArray(): string | undefined {
+    return [...this.#objectArrays].sort((a, b) => b[1] - a[1])[0]?.[0];
+  }
+
   column(name: string): Column {
     return this.#columns.get(name) ?? [];
   }
@@ -35,6 +41,12 @@ export class Sample {
   /** Omits missing values and nulls. */
   values(name: string): Column {
     return this.column(name).filter((value) => value !== undefined && value !== null);
+  }
+
+  /** `name` is a JSON Pointer or `stored`. An event without a valid time has NaN. */
+  times(name: string): readonly number[] {
+    if (name === "stored") return this.storedAt;
+    return this.column(name).map((value) => timeOf(value, name) ?? NaN);
   }
 
   /** Returns the rows of each series that these labels would give. */
@@ -47,21 +59,22 @@ export class Sample {
     return [...groups.values()];
   }
 
+  #addColumn(name: string): void {
+    if (this.#columns.size < columnsMax && new TextEncoder().encode(name).length <= 256)
+      this.#columns.set(
+        name,
+        this.storedAt.map(() => undefined),
+      );
+  }
+
   #add(row: number, name: string, value: unknown): void {
     if (value === undefined) return;
     if (!isContainer(value)) {
-      if (
-        !this.#columns.has(name) &&
-        this.#columns.size < columnsMax &&
-        new TextEncoder().encode(name).length <= 256
-      )
-        this.#columns.set(
-          name,
-          this.storedAt.map(() => undefined),
-        );
+      if (!this.#columns.has(name)) this.#addColumn(name);
       this.#columns.get(name)?.splice(row, 1, value as Scalar);
     } else if (Array.isArray(value) && value.some(isContainer)) {
-      this.hasObjectArrays = true; // A position in such an array does not identify a measurement.
+      // A position in such an array does not identify a measurement.
+      this.#objectArrays.set(name, value.length);
     } else {
       const members = Array.isArray(value) ? value.slice(0, arrayElementsMax) : value;
       for (const [member, child] of Object.entries(members))
@@ -76,6 +89,12 @@ export const shareOf = <Value>(
   values: readonly Value[],
   test: (value: Value, index: number) => boolean,
 ): number => values.filter(test).length / (values.length || 1);
+
+/** Ignores NaN, and returns 0 if no value remains. */
+export function quantile(values: readonly number[], share: number): number {
+  const sorted = values.filter(Number.isFinite).sort((a, b) => a - b);
+  return sorted[Math.floor(share * (sorted.length - 1))] ?? 0;
+}
 
 /** Returns `sensor id` for `/tags/sensorId` and for `/sensor_id`. */
 export const wordsOf = (pointer: string): string =>

@@ -1,11 +1,18 @@
 // Turns a table into what the chart shows: the range of the time axis, and named lines for each field.
 
+import { aggregates, flatten, totaledSteps, totalsOf } from "./aggregates.js";
 import { Line } from "./line.js";
-import { type Bucket, bucketOf, type Group, type Table } from "./table.js";
+import { Palette } from "./palette.js";
+import type { Scalar } from "./payload.js";
+import {
+  type Bucket,
+  bucketsMax,
+  type Group,
+  type Period,
+  type Range,
+  type Table,
+} from "./table.js";
 import { fieldName, formatStep } from "./text.js";
-
-export type Range = readonly [from: number, to: number];
-type Period = Readonly<Record<"now" | "since" | "until", number>>;
 
 export interface NamedLine {
   /** All labels, as the attribute `hide` lists them. */
@@ -17,34 +24,56 @@ export interface NamedLine {
   readonly line: Line;
 }
 
-const { compare } = new Intl.Collator("en", { numeric: true });
-const idOf = ({ labels }: Group) => labels.map((label) => label ?? "").join("/") || "Value";
+export const { compare } = new Intl.Collator("en", { numeric: true });
+export const idOf = ({ labels }: { readonly labels: readonly (Scalar | undefined)[] }): string =>
+  labels.map((label) => label ?? "").join("/") || "Value";
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-export function sceneOf(table: Table, period: Period) {
+interface SceneOptions {
+  readonly aggregate?: string | undefined;
+  readonly labels?: readonly string[];
+  readonly palette?: Palette;
+}
+
+export function sceneOf(
+  table: Table,
+  period: Period,
+  { aggregate, labels = [], palette = new Palette() }: SceneOptions = {},
+) {
   const { fields } = table.query;
   const isCount = fields.length === 0;
+  const isTotal = isCount || aggregate === "sum";
+  const measure = isCount ? ({ count }: Bucket) => count : aggregates[aggregate ?? ""];
   let range = rangeOf(table.extent, period);
-  if (isCount) {
-    table.fit(...range);
+  if (isTotal) {
+    table.fit(...range, Math.min(table.query.steps, bucketsMax / table.groups.size));
     range = [Math.floor(range[0] / table.stepMs) * table.stepMs, range[1]];
   }
   const { stepMs } = table;
+  const totals = isTotal ? totaledSteps(table, period, range) : undefined;
+  const lineOf = (series: ReadonlyMap<number, Bucket>): Line => {
+    if (!measure) return new Line(series.values(), stepMs);
+    if (totals) return new Line(totalsOf(series, stepMs, totals, measure), stepMs);
+    return new Line(
+      [...series.values()].map((one) => flatten(one, measure)),
+      stepMs,
+      true,
+    );
+  };
   const groups = [...table.groups.values()].sort((a, b) => compare(idOf(a), idOf(b)));
-  const titles = isCount ? [`Events per ${formatStep(stepMs)}`] : fields.map(fieldName);
-  const countedUntil = Math.min(range[1], period.until - 1, Math.max(period.now, table.extent[1]));
-  const figures = titles.map((title, field) => ({
-    title: [...commonLabels(groups), title].join(" "),
-    lines: groups.flatMap((group, style): NamedLine[] => {
+  const styles = palette.assign(groups.map(({ labels }) => JSON.stringify(labels)));
+  const per = ` per ${formatStep(stepMs)}${totals?.isPartial ? " so far" : ""}`;
+  const suffix = isCount ? per : measure ? `, ${aggregate}${per}` : "";
+  const figures = (isCount ? ["Events"] : fields.map(fieldName)).map((name, field) => ({
+    title:
+      (titleOf(labels, field, fields.length, name) ?? [...commonLabels(groups), name].join(" ")) +
+      suffix,
+    lines: groups.flatMap((group, index): NamedLine[] => {
       const series = group.series[field];
       if (!series?.size) return [];
-      const line = new Line(
-        isCount ? countsOf(series, stepMs, countedUntil) : series.values(),
-        stepMs,
-      );
       // Without labels, the plots have no series in common.
-      const id = group.labels.length > 0 ? idOf(group) : title;
-      return [{ id, name: nameOf(group, groups), style, line }];
+      const id = group.labels.length > 0 ? idOf(group) : name + (isCount ? per : "");
+      return [{ id, name: nameOf(group, groups), style: styles[index] ?? 0, line: lineOf(series) }];
     }),
   }));
   // An event with several fields is one sample.
@@ -59,6 +88,10 @@ function rangeOf([first, last]: Range, { now, since, until }: Period): Range {
   const to = since === -Infinity && first <= last ? last : Math.max(now, last);
   return [Math.min(first, Math.max(since, to - 60_000)), to];
 }
+
+/** One label for several fields precedes each of their names. */
+const titleOf = (labels: readonly string[], field: number, fields: number, name: string) =>
+  labels.length === 1 && fields > 1 ? `${labels[0]} ${name}` : labels[field] || undefined;
 
 /** The labels that the names of several lines omit. */
 function commonLabels([first, ...others]: readonly Group[]): Set<unknown> {
@@ -78,10 +111,4 @@ function nameOf({ labels }: Group, groups: readonly Group[]): string {
     (label, index) => label !== shown[index - 1] || Number.isFinite(Number(label)),
   );
   return words.join(" ") || (isAlone ? "Value" : "Unnamed");
-}
-
-/** After the first event, a step without events has the count 0. */
-function* countsOf(series: ReadonlyMap<number, Bucket>, stepMs: number, end: number) {
-  for (let start = Math.min(...series.keys()); start <= end; start += stepMs)
-    yield bucketOf(start, series.get(start)?.count ?? 0);
 }

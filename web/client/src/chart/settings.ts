@@ -22,6 +22,8 @@ export function settingsOf(attribute: (name: keyof ChartAttributes) => string | 
     fields: counts ? [] : parseList(attribute("field"), selectorSeparator),
     by: get("by") === "none" ? [] : parseList(get("by"), selectorSeparator),
     time: get("time"),
+    aggregate: get("aggregate"),
+    step: get("step"),
     since,
     until,
     filter: {
@@ -29,6 +31,20 @@ export function settingsOf(attribute: (name: keyof ChartAttributes) => string | 
       ...(keyPrefix && { keyPrefix }),
       ...(where && { where }),
     },
+  };
+}
+
+export type Appearance = ReturnType<typeof appearanceOf>;
+
+/** The attributes that change only the drawing, and so cause no load. */
+export function appearanceOf(attribute: (name: keyof ChartAttributes) => string | undefined) {
+  const decimals = /^1?\d$/.exec(attribute("decimals")?.trim() ?? "")?.[0];
+  return {
+    labels: parseList(attribute("label") || undefined) ?? [],
+    units: parseList(attribute("unit") || undefined) ?? [],
+    decimals: decimals === undefined ? undefined : Number(decimals),
+    hidden: parseList(attribute("hide")) ?? [],
+    isZoomed: Boolean(attribute("zoom")),
   };
 }
 

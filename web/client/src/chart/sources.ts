@@ -1,11 +1,14 @@
 // Finds the labels that identify the source of a sample, as opposed to those that describe it or identify a record.
 
+import { numberOf } from "./payload.js";
 import { type Column, distinct, type Sample, shareOf, wordsOf } from "./sample.js";
 
 const sourceWords =
-  "key|host|hostname|server|node|instance|service|plugin|sensor|device|" +
+  "key|host|hostname|server|node|instance|service|plugin|sensor|device|entity|topic|" +
   "station|room|location|city|country|symbol|series|metric";
 const sourceName = new RegExp(`\\b(${sourceWords})( id| name)?$|^(name|type)$`);
+const stateName = /\b(state|status|mode|phase|action|result)$/;
+const stateValue = /^(on|off|true|false|open|closed|up|down)$/i;
 const labelsMax = 8;
 /** Every combination of this many labels is tried. */
 const trialsMax = 6;
@@ -13,32 +16,58 @@ const trialsMax = 6;
 export const namesSource = (name: string): boolean => sourceName.test(wordsOf(name));
 
 /**
- * A label identifies a source if its name says so, if its values take turns, or if splitting by it reveals series with
- * steady intervals. `payloadTimes` is undefined if the chart uses the time of storage.
+ * A label identifies a source if its name says so, or if each of its values reports steadily throughout the same period.
+ * `times` has NaN where the time of a sample is unknown.
  */
 export function findSources(
   sample: Sample,
   labels: readonly string[],
-  payloadTimes: readonly number[] | undefined,
+  times: readonly number[],
 ): string[] {
-  const repeating = labels.filter((name) => {
-    const values = sample.values(name);
-    return distinct(values) > 1 && distinct(values) <= values.length / 2;
-  });
-  const evident = labels.filter(
-    (name) =>
-      name === "stream" ||
-      (namesSource(name) && persists(sample.values(name))) ||
-      (!payloadTimes && repeating.includes(name) && takesTurns(sample.values(name))),
+  const named = labels.filter(
+    (name) => name === "stream" || (namesSource(name) && persists(sample.values(name))),
   );
-  const trials = [evident];
-  for (const name of repeating.filter((one) => !evident.includes(one)).slice(0, trialsMax))
+  const candidates = labels.filter((name) => !named.includes(name) && couldSplit(sample, name));
+  const trials = [named];
+  for (const name of candidates.slice(0, trialsMax))
     trials.push(...trials.map((by) => [...by, name]));
-  // Each further label must bring a clear gain, so that chance does not add one.
-  const scores = trials.map(
-    (by) => steadyShare(sample.groups(by), payloadTimes ?? sample.storedAt) - 0.2 * by.length,
-  );
-  return (trials[scores.indexOf(Math.max(...scores))] ?? []).slice(0, labelsMax);
+  const scores = trials.map((by) => {
+    const share = steadyShare(sample.groups(by), times);
+    // Sources that take turns are steady together too, so a steady split wins a tie.
+    if (by !== named && share > 0.8) return 1 + share;
+    return by === named ? share : share - 0.3;
+  });
+  const best = Math.max(...scores);
+  // A further label must bring a clear gain, so that chance does not add one.
+  const [shortest = []] = trials
+    .filter((_, index) => (scores[index] as number) > best - 0.1)
+    .sort((a, b) => a.length - b.length);
+  return shortest.slice(0, labelsMax);
+}
+
+/** Returns a label that may identify a source: its name suggests so, or the field jumps less within its values. */
+export function findPossibleSource(
+  sample: Sample,
+  labels: readonly string[],
+  by: readonly string[],
+  field: string,
+): string | undefined {
+  const groups = sample.groups(by);
+  const jump = meanJump(groups, sample.column(field));
+  return labels.find((name) => {
+    if (name === field || !couldSplit(sample, name)) return false;
+    const parts = sample.groups([...by, name]);
+    if (parts.length === groups.length) return false;
+    return namesSource(name) || meanJump(parts, sample.column(field)) < 0.6 * jump;
+  });
+}
+
+/** The values must repeat, and must not be the states of one source. */
+function couldSplit(sample: Sample, name: string): boolean {
+  const values = sample.values(name);
+  const isState =
+    stateName.test(wordsOf(name)) || values.every((value) => stateValue.test(`${value}`));
+  return !isState && distinct(values) > 1 && distinct(values) <= values.length / 2;
 }
 
 /** Sources are few or keep publishing, whereas new records keep appearing. */
@@ -50,22 +79,29 @@ function persists(values: Column): boolean {
   );
 }
 
-function takesTurns(values: Column): boolean {
-  const round = distinct(values);
-  return shareOf(values.slice(round), (value, index) => value === values[index]) > 0.9;
+/** The share of the samples that lie about midway between their neighbors, in a series that spans most of the period. */
+function steadyShare(groups: readonly number[][], times: readonly number[]): number {
+  const sorted = (values: readonly number[]) =>
+    values.filter(Number.isFinite).sort((a, b) => a - b);
+  const spanOf = (values: readonly number[]) => (values.at(-1) ?? 0) - (values[0] ?? 0);
+  const period = spanOf(sorted(times));
+  const verdicts = groups.flatMap((rows) => {
+    const own = sorted(rows.map((row) => times[row] as number));
+    const isSteady = (time: number, index: number) => {
+      const [before, after] = [time - (own[index] as number), (own[index + 2] as number) - time];
+      return spanOf(own) > period / 2 && Math.abs(after - before) < before / 4;
+    };
+    // The first and the last sample have only one neighbor. A shorter series counts as unsteady.
+    return own.length < 4 ? rows.map(() => false) : own.slice(1, -1).map(isSteady);
+  });
+  return shareOf(verdicts, Boolean);
 }
 
-/** The share of samples that lie about midway between their neighbours in their series. */
-function steadyShare(groups: readonly number[][], times: readonly number[]): number {
-  const steady = groups.flatMap((rows) =>
-    rows
-      .map((row) => times[row] as number)
-      .filter(Number.isFinite)
-      .sort((a, b) => a - b)
-      .filter((time, index, all) => {
-        const [before, after] = [time - (all[index - 1] ?? NaN), (all[index + 1] ?? NaN) - time];
-        return Math.abs(after - before) < before / 4;
-      }),
-  );
-  return steady.length / (times.length || 1);
+/** The mean difference between consecutive values of a series. */
+function meanJump(groups: readonly number[][], column: Column): number {
+  const jumps = groups.flatMap((rows) => {
+    const values = rows.flatMap((row) => numberOf(column[row]) ?? []);
+    return values.slice(1).map((value, index) => Math.abs(value - (values[index] as number)));
+  });
+  return jumps.reduce((sum, jump) => sum + jump, 0) / jumps.length;
 }

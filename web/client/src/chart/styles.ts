@@ -2,14 +2,18 @@
 
 const tint = (percent: number) => `color-mix(in srgb, currentColor ${percent}%, transparent)`;
 
+// A rule outside all layers would override a layered utility class, such as `hidden`. Tailwind has a layer `base`.
 const css = `
-:where(streamld-chart:not([hidden])) { display: flex; flex-direction: column; gap: .5em; min-width: min(16em, 100%) }
+@layer base { :where(streamld-chart:not([hidden], .hidden)) { display: flex } }
+:where(streamld-chart) { flex-direction: column; gap: .5em; min-width: min(16em, 100%) }
 .streamld-row { display: flex; flex-wrap: wrap; align-items: center; gap: 0 .75em; overflow-wrap: anywhere }
 .streamld-state::before { content: ""; display: inline-block; margin-inline-end: .4em; border: .25em solid #999;
   border-radius: 50%; vertical-align: .1em }
 .streamld-state[data-state=live]::before { border-color: #2a9d5c }
 .streamld-state:is([data-state=disconnected], [data-state=retrying], [data-state=stopped])::before {
   border-color: #e5484d }
+.streamld-guesses { font-size: .85em }
+.streamld-row > span:empty { display: none }
 .streamld-notice { padding: .4em .75em; border-radius: .3em; background: ${tint(7)}; overflow-wrap: anywhere }
 .streamld-notice:empty, .streamld-empty:empty { display: none }
 .streamld-empty { margin: auto; padding: 3em 0 }

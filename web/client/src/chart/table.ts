@@ -11,9 +11,12 @@ import {
 } from "./payload.js";
 
 export const groupsMax = 50;
-const bucketsMax = 50_000;
+export const bucketsMax = 50_000;
 const labelBytesMax = 4096;
 const stepsMs = [5, 10, 50, 100, 500, 1e3, 5e3, 1e4, 3e4, 6e4, 3e5, 6e5, 18e5, 36e5, 108e5];
+
+export type Range = readonly [from: number, to: number];
+export type Period = Readonly<Record<"now" | "since" | "until", number>>;
 
 export interface Bucket {
   /** Of numbers. If it is 0, `min` and `max` are infinite. */
@@ -21,6 +24,8 @@ export interface Bucket {
   nulls: number;
   min: number;
   max: number;
+  /** 0 if `count` is 0. */
+  mean: number;
   first: number | null;
   firstAtMs: number;
   last: number | null;
@@ -38,7 +43,7 @@ export interface BucketsResponse {
     readonly field?: string;
     readonly labels: Labels;
     /** A count of events has only `start` and `count`. */
-    readonly buckets: readonly (Partial<Bucket> & { start: string; mean?: unknown })[];
+    readonly buckets: readonly (Partial<Bucket> & { start: string })[];
   }[];
 }
 
@@ -47,6 +52,7 @@ export interface Query {
   readonly fields: readonly string[];
   readonly by: readonly string[];
   readonly time: string;
+  /** Infinite if the user has chosen the step. That step is doubled only if there would be too many buckets. */
   readonly steps: number;
 }
 
@@ -79,19 +85,20 @@ export class Table {
       const series =
         this.#groupOf(labels)?.series[field === undefined ? 0 : query.fields.indexOf(field)];
       if (!series) continue;
-      for (const { start, mean: _, ...given } of buckets) {
-        const noExtremes = given.count === 0 && { min: Infinity, max: -Infinity };
+      for (const { start, ...given } of buckets) {
+        const noExtremes = given.count === 0 && { min: Infinity, max: -Infinity, mean: 0 };
         this.#merge(series, { ...bucketOf(Date.parse(start), 1), ...given, ...noExtremes });
       }
     }
   }
 
   /** The times of the first and the last sample. Both are infinite if there is none. */
-  get extent(): readonly [number, number] {
+  get extent(): Range {
     return [this.#earliest, this.#latest];
   }
 
-  add(event: ChartEvent, since = -Infinity, until = Infinity): void {
+  /** An event of the period that is dated after `horizon` is omitted and reported. */
+  add(event: ChartEvent, since = -Infinity, until = Infinity, horizon = Infinity): void {
     if (event.deleted) return;
     const { fields, by, time } = this.query;
     const json = jsonOf(event);
@@ -101,6 +108,7 @@ export class Table {
       time === "stored" ? event.createdAtMs : timeOf(scalarAt(json, time), time);
     if (at === undefined) this.untimed += 1;
     if (at === undefined || at < since || at >= until) return;
+    if (at >= horizon) return void this.incomplete.add("future");
     const group = this.#groupOf(
       Object.fromEntries(by.map((name) => [name, labelOf(event, json, name)])),
     );
@@ -110,15 +118,18 @@ export class Table {
     this.fit(this.#earliest, this.#latest);
   }
 
-  /** Widens the buckets until this period fits into the steps of the query. */
-  fit(from: number, to: number): void {
-    while (
-      this.#size > bucketsMax ||
-      (to - this.#startOf(from)) / this.stepMs >= this.query.steps
-    ) {
-      this.stepMs = stepsMs.find((step) => step > this.stepMs) ?? 2 * this.stepMs;
-      this.#rebuild(() => true);
-    }
+  /** Widens the buckets until this period fits into so many steps. */
+  fit(from: number, to: number, steps = this.query.steps): void {
+    while (this.#size > bucketsMax || (to - this.#startOf(from)) / this.stepMs >= steps)
+      this.widen();
+  }
+
+  /** Each step is a multiple of the previous one, so the result stays exact. */
+  widen(): void {
+    const round =
+      this.query.steps === Infinity ? undefined : stepsMs.find((step) => step > this.stepMs);
+    this.stepMs = round ?? 2 * this.stepMs;
+    this.#rebuild(() => true);
   }
 
   /** A bucket cannot be divided, so it remains until all of its samples are older than `time`. */
@@ -168,7 +179,14 @@ export class Table {
 export function bucketOf(at: number, value: number | null): Bucket {
   const count = value === null ? 0 : 1;
   const ends = { first: value, firstAtMs: at, last: value, lastAtMs: at };
-  return { count, nulls: 1 - count, min: value ?? Infinity, max: value ?? -Infinity, ...ends };
+  return {
+    count,
+    nulls: 1 - count,
+    min: value ?? Infinity,
+    max: value ?? -Infinity,
+    mean: value ?? 0,
+    ...ends,
+  };
 }
 
 /** Of two samples with the same time, that of `later` counts as the newer one. */
@@ -177,5 +195,7 @@ function combine(earlier: Bucket, later: Bucket): Bucket {
   const { last, lastAtMs } = later.lastAtMs >= earlier.lastAtMs ? later : earlier;
   const [count, nulls] = [earlier.count + later.count, earlier.nulls + later.nulls];
   const [min, max] = [Math.min(earlier.min, later.min), Math.max(earlier.max, later.max)];
-  return { count, nulls, min, max, first, firstAtMs, last, lastAtMs };
+  // A sum could overflow.
+  const mean = count && earlier.mean * (earlier.count / count) + later.mean * (later.count / count);
+  return { count, nulls, min, max, mean, first, firstAtMs, last, lastAtMs };
 }

@@ -1,8 +1,6 @@
 // The words and numbers that a chart shows. Times are in the browser's zone.
 
-import type { Feed } from "./feed.js";
 import { namesOf } from "./payload.js";
-import { groupsMax } from "./table.js";
 
 const plain = new Intl.NumberFormat("en", { maximumSignificantDigits: 15 });
 const compact = new Intl.NumberFormat("en", { maximumSignificantDigits: 15, notation: "compact" });
@@ -40,6 +38,29 @@ export function formatValue(value: number, isCompact = false): string {
   return (isCompact ? compact : plain).format(value).replace("B", "G"); // "B" for billions would be read as bytes.
 }
 
+export type Format = (value: number) => string;
+
+/**
+ * By default, a value keeps four significant digits, two decimals, and enough digits to tell the values of a plot apart.
+ * `spread` is the difference between their extremes.
+ */
+export function formatOf(
+  unit: string | undefined,
+  decimals: number | undefined,
+  spread: number,
+): Format {
+  const magnitude = (value: number) => Math.floor(Math.log10(Math.abs(value)));
+  const suffix = unit ? `${unit === "%" ? "" : " "}${unit}` : "";
+  const fixed = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  return (value) => {
+    if (decimals !== undefined && Math.abs(value) < 1e15)
+      return value.toLocaleString("en", fixed).replace(/^-(?=[0.]*$)/, "") + suffix;
+    const resolution = spread > 0 ? Math.min(-2, magnitude(spread) - 1) : -2;
+    const digits = Math.min(Math.max(4, magnitude(value) - resolution + 1), 15);
+    return formatValue(Number(value.toPrecision(digits))) + suffix;
+  };
+}
+
 export const plural = (count: number, noun: string): string =>
   `${plain.format(count)} ${noun}${count === 1 ? "" : "s"}`;
 
@@ -55,47 +76,4 @@ export function fieldName(field: string): string {
   return namesOf(field)
     .map((name) => (/^\s*$|[."]/.test(name) ? JSON.stringify(name) : name))
     .join(".");
-}
-
-export const describeState = ({ state, error, period, table }: Feed): string =>
-  ({
-    loading: "Loading…",
-    missing: "Waiting for the stream, which does not exist",
-    live: period.until < period.now ? "Past period" : "Live",
-    ended: "The stream is closed",
-    disconnected: table
-      ? "No connection"
-      : "No connection: the gateway is unreachable, or does not allow this origin",
-    retrying: `Retrying: ${error}`,
-    stopped: `Stopped: ${error}`,
-  })[state];
-
-const omissions: Readonly<Record<string, string>> = {
-  trimmed: "Earlier events are no longer stored.",
-  compacted: "Earlier events have been compacted, and are not included.",
-  stale: "The stream is stale: it may differ from its source.",
-  "series-omitted": `Some series are omitted, because a chart has at most ${groupsMax}. Use a filter to see them.`,
-};
-
-export function describeOmissions({ table, hasObjectArrays, choices }: Feed): string {
-  if (!table) return "";
-  const sentences = [...table.incomplete].map(
-    (reason) => omissions[reason] ?? `Events may be missing (${reason}).`,
-  );
-  if (table.untimed > 0)
-    sentences.push(
-      `The chart omits ${plural(table.untimed, "event")} without a valid time in ${fieldName(table.query.time)}.`,
-      "Write it as 2026-01-31, as 2026-01-31T08:00:00Z, or as a Unix time.",
-    );
-  const numeric = choices?.available.fields ?? [];
-  const unknown = table.query.fields.filter((field) => !numeric.includes(field));
-  if (table.groups.size === 0 && numeric.length > 0 && unknown.length > 0)
-    sentences.push(
-      `Recent events have no number in ${unknown.join(", ")}, but in ${numeric.slice(0, 8).join(", ")}.`,
-    );
-  if (hasObjectArrays)
-    sentences.push(
-      "Arrays of objects are not drawn. Publish such an array with ?each=element to store one event per element.",
-    );
-  return sentences.join(" ");
 }

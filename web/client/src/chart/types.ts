@@ -18,6 +18,16 @@ export interface ChartAttributes {
   by?: string | undefined;
   /** A JSON Pointer, or `stored`. */
   time?: string | undefined;
+  /** Draws one value for each bucket instead of its extremes: `mean`, `sum`, `min` or `max`. */
+  aggregate?: string | undefined;
+  /** The width of a bucket, such as `1h`. */
+  step?: string | undefined;
+  /** The title of the plot, instead of the field's name. */
+  label?: string | undefined;
+  /** The text after each value, such as `ms`. */
+  unit?: string | undefined;
+  /** The number of digits after the decimal point. */
+  decimals?: string | number | undefined;
   /** An age such as `-24h`, a time, or `all`. */
   since?: string | undefined;
   until?: string | undefined;

@@ -4,7 +4,9 @@ import { part, setText } from "./dom.js";
 import type { Feed } from "./feed.js";
 import { type Actions, Figure } from "./figure.js";
 import { sceneOf } from "./scene.js";
-import { describeOmissions, describeState, formatPeriod, plural } from "./text.js";
+import type { Appearance } from "./settings.js";
+import { describeOmissions, describeState } from "./status.js";
+import { formatPeriod, plural } from "./text.js";
 
 export class View {
   readonly #host: HTMLElement;
@@ -15,6 +17,18 @@ export class View {
   readonly #reset = part("button", "reset", "Reset zoom");
   readonly #notice = part("div", "notice");
   readonly #empty = part("div", "empty");
+  readonly #guesses = part("span", "guesses");
+  readonly #header = part(
+    "div",
+    "row",
+    this.#state,
+    this.#count,
+    this.#dates,
+    this.#guesses,
+    this.#reset,
+  );
+  /** A framework that morphs or hydrates the page removes the children, because its HTML has none. */
+  readonly #observer = new MutationObserver(() => this.#attach());
   readonly #figures: Figure[] = [];
 
   constructor(host: HTMLElement, actions: Actions) {
@@ -25,14 +39,24 @@ export class View {
       host.querySelector<HTMLElement>("[role=slider]")?.focus(); // The button is about to disappear.
       actions.zoom();
     };
-    host.replaceChildren(
-      part("div", "row", this.#state, this.#count, this.#dates, this.#reset),
-      this.#notice,
-      this.#empty,
-    );
+    host.replaceChildren();
+    this.#attach();
+    this.#observer.observe(host, { childList: true });
   }
 
-  show(feed: Feed, hidden: readonly string[], isZoomed: boolean): void {
+  /** Moving a part that is still in place would take its focus away. */
+  #attach(): void {
+    const parts = [
+      this.#header,
+      this.#notice,
+      this.#empty,
+      ...this.#figures.map(({ element }) => element),
+    ];
+    const first = parts.findIndex(({ parentNode }) => parentNode !== this.#host);
+    if (first >= 0) this.#host.append(...parts.slice(first));
+  }
+
+  show(feed: Feed, { labels, units, decimals, hidden, isZoomed }: Appearance): void {
     const { table, state, period } = feed;
     const isLoading = !table && state === "loading";
     this.#host.setAttribute("aria-busy", `${isLoading}`);
@@ -41,9 +65,12 @@ export class View {
     this.#reset.hidden = !isZoomed;
     setText(this.#empty, table?.groups.size === 0 ? "No numbers in this period" : "");
     if (isLoading) return; // The previous figures remain, and keep the focus.
-    const scene = table && sceneOf(table, period);
+    const scene =
+      table &&
+      sceneOf(table, period, { aggregate: feed.settings.aggregate, labels, palette: feed.palette });
     const isPast = scene && scene.range[1] < period.now - 86_400_000;
     setText(this.#notice, describeOmissions(feed));
+    setText(this.#guesses, table ? feed.guesses : "");
     setText(this.#count, scene?.samples ? plural(scene.samples, "sample") : "");
     setText(
       this.#dates,
@@ -53,10 +80,12 @@ export class View {
     scene?.figures.forEach((content, index) => {
       this.#figures[index] ??= new Figure(this.#actions);
       const figure = this.#figures[index];
-      if (!figure.element.parentNode) this.#host.append(figure.element);
+      this.#attach();
       figure.show({
         ...content,
         hidden,
+        unit: units[units.length > 1 ? index : 0],
+        decimals,
         range: scene.range,
         now: Math.min(period.now, period.until),
       });
@@ -64,6 +93,7 @@ export class View {
   }
 
   remove(): void {
+    this.#observer.disconnect();
     this.#keepFigures(0);
     this.#host.replaceChildren();
   }

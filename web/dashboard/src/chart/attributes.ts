@@ -14,6 +14,8 @@ export function attributesOf(route: ChartRoute) {
     count: fields?.length === 0 ? "" : undefined,
     by: by && (formatList(by, selectorSeparator) ?? "none"),
     time: route.time,
+    aggregate: fields?.length === 0 ? undefined : route.aggregate,
+    step: route.step,
     since: period === "all" ? period : age,
     zoom: route.zoom,
     key: formatList(route.key ? [route.key] : []),

@@ -23,6 +23,14 @@ const periods = new Map([
   ["30d", "Last 30 days"],
   ["all", "All data"],
 ]);
+const aggregateNames = new Map([
+  ["", "All values"],
+  ["mean", "Mean"],
+  ["sum", "Sum"],
+  ["min", "Minimum"],
+  ["max", "Maximum"],
+]);
+const steps = ["", "1m", "5m", "15m", "1h", "6h", "1d"];
 const embedHint =
   "Paste this into your page. A page on another origin needs --allow-origin. " +
   "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
@@ -42,6 +50,16 @@ export class ChartView {
     "Time field",
     (time) => (time === "stored" ? "Time of storage" : `Time field: ${fieldName(time)}`),
     (time) => this.#change({ time, zoom: undefined }),
+  );
+  readonly #aggregate = select(
+    "Aggregate",
+    (aggregate) => aggregateNames.get(aggregate) ?? aggregate,
+    (aggregate) => this.#change({ aggregate: aggregate || undefined }),
+  );
+  readonly #step = select(
+    "Step",
+    (step) => (step ? `Step: ${step}` : "Automatic step"),
+    (step) => this.#change({ step: step || undefined }),
   );
   #route: ChartRoute;
 
@@ -69,7 +87,15 @@ export class ChartView {
       element("p", "hint", {}, embedHint),
     );
     const toggles = [disclosure("Filters", filters), disclosure("Embed", embed)];
-    const bar = element("div", "bar", {}, this.#period.element, ...toggles);
+    const bar = element(
+      "div",
+      "bar",
+      {},
+      this.#period.element,
+      this.#aggregate.element,
+      this.#step.element,
+      ...toggles,
+    );
     const pickers = element(
       "div",
       "plots__pickers",
@@ -98,6 +124,9 @@ export class ChartView {
     this.#period.show([...periods.keys()], route.zoom ? "" : since.replace(/^-/, ""));
     this.#time.show(["stored", ...time], route.time ?? choices?.time ?? "stored");
     this.#time.element.hidden = this.#time.element.length === 1;
+    this.#aggregate.show([...aggregateNames.keys()], route.aggregate ?? "");
+    this.#aggregate.element.hidden = (route.fields ?? choices?.fields)?.length === 0;
+    this.#step.show(steps, route.step ?? "");
     this.#fields.show(fields, route.fields ?? choices?.fields ?? []);
     this.#series.show(by, route.by ?? choices?.by ?? []);
     setText(this.#snippet, snippetOf(route, choices, addressOf("./streamld/chart.js")));
