@@ -12,6 +12,7 @@ import { launchBrowser } from "../../support/browser.mjs";
 import { tokenLines, tokenOf } from "../../support/credentials.mjs";
 import { Gateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";
+import { seedChecks } from "../../support/status_page.mjs";
 import { startShop } from "./shop.mjs";
 import { emptyViews, shopViews, tokenViews } from "./views.mjs";
 
@@ -49,6 +50,12 @@ async function writeManualImages() {
   }
   await openView(page, { hash: "#/streams/demo/chart", shows: "· max" });
   await writeImage(page, "chart.png");
+
+  await seedChecks(gateway);
+  const statusPage = await openPage({ viewport: { width: 1280, height: 885 } });
+  await statusPage.goto(`${gateway.base}/examples/status.html`);
+  await statusPage.getByText("Live", { exact: true }).waitFor();
+  await writeImage(statusPage, "status-page.png");
 }
 
 async function writeImage(page, name) {
