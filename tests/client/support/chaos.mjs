@@ -21,6 +21,7 @@ const accessMarginMs = 2000;
 
 export class ChaosRun {
   #random;
+  #option;
   #backend = new Backend([1, 2]);
   #views = new Set();
   #publishes = [];
@@ -33,6 +34,7 @@ export class ChaosRun {
 
   constructor(seed) {
     this.#random = generator(seed);
+    this.#option = seed % 2 ? "token" : "authorize";
   }
 
   async run(t, transport) {
@@ -43,8 +45,7 @@ export class ChaosRun {
     };
     this.proxy = await CutProxy.open(t, new URL(await startCompanyProxy(t, this.gateway, { errorStatus })));
     this.#backend.lifetime = tokenLifetime;
-    const option = this.#pick(["token", "authorize"]);
-    this.client = connect(t, this.proxy, { transport, [option]: this.#backend[option] });
+    this.client = connect(t, this.proxy, { transport, [this.#option]: this.#backend[this.#option] });
     t.after(() => {
       for (const view of this.#views) view.close();
     });
@@ -54,6 +55,7 @@ export class ChaosRun {
     for (let step = 0; step < steps; step += 1) {
       await this.#pick(this.#actions)();
       await pause(this.#pick([0, 0, 5, 30, 150])); // This varies the interleaving, and no check depends on it.
+      this.#noteExcuses();
     }
     await this.#settle();
     const seconds = (Date.now() - begunAt) / 1000;
@@ -166,9 +168,15 @@ export class ChaosRun {
   }
 
   /** A refusal stands if the user has left the room, or if the one renewal may have failed. */
-  #assertExcused({ room, tokenFailures }, error, what) {
+  #noteExcuses() {
+    for (const one of [...this.#publishes.filter(({ error }) => error), ...[...this.#views].filter((view) => view.error())])
+      one.isExcused ??= this.#left.has(one.room) || one.tokenFailures < this.#tokenFailures;
+  }
+
+  #assertExcused(one, error, what) {
+    this.#noteExcuses();
     assert.equal(error.code, "forbidden", `${what}: ${error.message}`);
-    assert.ok(this.#left.has(room) || tokenFailures < this.#tokenFailures, `${what} was refused`);
+    assert.ok(one.isExcused, `${what} was refused`);
   }
 
   async #settle() {
