@@ -236,6 +236,9 @@ for (const [name, expected, make] of [
     "/values/0 by /host,/plugin,/plugin_instance,/type,/type_instance at stored",
     (i) => times(2, (core) => event(10 * i + 20, collectd(start + 10 * i, `${core}`))),
   ],
+  ["an import whose time has an unknown name", "/batt by  at /tst", (i) => event(0, { batt: 90, tst: start - 6000 + 60 * i })],
+  ["a clock with an unknown name", "/c by  at stored", (i) => event(i, { E: 1000 * (start + i), c: "97000" })],
+  ["a counter of the size of a time", "/bytes by  at stored", (i) => event(i, { bytes: 1.5e9 + 1000 * i })],
 ])
   test(`the defaults fit ${name}`, () => {
     const { fields, by, time } = choose({}, new Sample(times(100, make)));
@@ -251,6 +254,10 @@ for (const [name, attributes, expected, make] of [
   ["a label that explains nothing", {}, /^$/, irregular((k) => ({ sky: `sky${k}`, n: dice.real() }))],
   ["booleans", { field: "/up" }, /such as true, are not numbers/, (i) => event(i, { up: true })],
   ["numbers with units", { field: "/cpu" }, /such as "1.5%", are not numbers/, (i) => event(i, { cpu: "1.5%" })],
+  ["an array that is no longer published", {}, /^$/, (i) => event(i, i === 0 ? [{ n: 1 }] : { n: 1 })],
+  ["a fourth field", {}, /such as \/temperature\.$/, (i) => event(i, { battery: 100, humidity: 45, link: 120, temperature: 21 })],
+  ["an old time with an unknown name", {}, /set time="\/0"/, (i) => event(0, [1000 * (start - 90 * day + i), "97000.5"])],
+  ["parallel arrays", {}, /one event per time/, (i) => event(i, { time: ["2026-01-01T00:00", "2026-01-01T01:00"], n: [1, 2] })],
   ["an array", {}, /\?each=element /, (i) => event(i, [{ n: 1 }])],
   ["a batch inside an object", {}, /\?each=\/a%26b\/metrics /, (i) => event(i, { links: [{}], "a&b": { metrics: [{ n: 1 }, { n: 2 }] } })],
 ])

@@ -1,5 +1,6 @@
 // Explains what the chart has guessed, and what the user can set or publish to get a better chart.
 
+import type { Choices } from "./defaults.js";
 import { numberOf } from "./payload.js";
 import type { Sample } from "./sample.js";
 import { formatList, type Settings, selectorSeparator } from "./settings.js";
@@ -16,8 +17,8 @@ export function describeGuesses(settings: Settings, { by, time }: ChartChoices):
   return guesses.length > 0 ? `Automatic: ${guesses.join("; ")}` : "";
 }
 
-export function advise(settings: Settings, sample: Sample, choices: ChartChoices): string[] {
-  const { fields, by, available } = choices;
+export function advise(settings: Settings, sample: Sample, choices: Choices): string[] {
+  const { fields, by, available, omitted } = choices;
   const sentences = fields.flatMap((field) => {
     const values = sample.values(field);
     if (values.length === 0 || values.some((value) => numberOf(value) !== null)) return [];
@@ -33,6 +34,18 @@ export function advise(settings: Settings, sample: Sample, choices: ChartChoices
       `A line may combine several sources. To split it by ${fieldName(source)}, ` +
         `set by="${formatList([...by, source], selectorSeparator)}". To keep it, set by="${formatList(by, selectorSeparator) ?? "none"}".`,
     );
+  const time = !settings.time && fields.find((name) => available.time.includes(name));
+  if (time) sentences.push(`If ${fieldName(time)} is the time of an event, set time="${time}".`);
+  if (
+    available.time.some(
+      (name) => name.endsWith("/1") && available.time.includes(name.replace(/1$/, "0")),
+    )
+  )
+    sentences.push(
+      "An event has a list of times, but is drawn as one sample. Publish one event per time.",
+    );
+  else if (omitted.length > 0)
+    sentences.push(`Set field to draw other numbers, such as ${omitted.slice(0, 8).join(", ")}.`);
   const array = sample.objectArray;
   if (array !== undefined && !settings.fields) {
     const each = array.split("/").map(encodeURIComponent).join("/") || "element";

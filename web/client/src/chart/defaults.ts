@@ -3,6 +3,7 @@
 import { numberOf, timeOf } from "./payload.js";
 import { distinct, type Sample, shareOf, wordsOf } from "./sample.js";
 import {
+  advancesLikeTime,
   findEventTimes,
   followsStorage,
   individualStorageTimes,
@@ -16,7 +17,10 @@ const timeName = /\b(t|ts|dt|time|timestamp|date|datetime|epoch|at|when|created|
 const bookkeepingName = /^(seq|sequence|interval|version|year|month|day|hour|ts|timestamp)$/;
 const hourMs = 3_600_000;
 
-export function choose(settings: Settings, sample: Sample): ChartChoices {
+/** `omitted` has the measurements for which the default fields have no room. */
+export type Choices = ChartChoices & { readonly omitted: readonly string[] };
+
+export function choose(settings: Settings, sample: Sample): Choices {
   const pointers = sample.names.filter((name) => name !== "stream" && name !== "key");
   const times = pointers.filter((name) => isTime(sample, name));
   const others = pointers.filter((name) => !times.includes(name));
@@ -66,12 +70,19 @@ export function choose(settings: Settings, sample: Sample): ChartChoices {
     by,
     time,
     since,
-    available: { fields: numbers, by: [...labels, ...codes], time: times },
+    available: {
+      fields: numbers,
+      by: [...labels, ...codes],
+      time: [...times, ...numbers.filter((name) => advancesLikeTime(sample, name))],
+    },
+    omitted: settings.fields ? [] : measures.slice(fields.length),
   };
 }
 
-/** A number needs a fitting name and size, because `time` can also be a duration. */
+/** A number must end near the present, or have a fitting name and size, because `time` can also be a duration. */
 function isTime(sample: Sample, name: string): boolean {
+  const isRecent = offsetsOf(sample, name).some((offset) => Math.abs(offset) < 48 * hourMs);
+  if (isRecent && advancesLikeTime(sample, name)) return true;
   const hasTimeName = timeName.test(wordsOf(name));
   const fits = (value: unknown) => {
     const number = numberOf(value);

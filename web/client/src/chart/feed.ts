@@ -9,7 +9,7 @@ import type { StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";
 import { borrowClient } from "./clients.js";
-import { choose } from "./defaults.js";
+import { type Choices, choose } from "./defaults.js";
 import { loadTable } from "./load.js";
 import { Palette } from "./palette.js";
 import { type Access, Requests } from "./requests.js";
@@ -18,7 +18,6 @@ import { compare, idOf } from "./scene.js";
 import { resolveTime, type Settings } from "./settings.js";
 import { followStream } from "./shared_stream.js";
 import { type BucketsResponse, groupsMax, type Table } from "./table.js";
-import type { ChartChoices } from "./types.js";
 
 /** A stream with fewer events is young, and its defaults can still change. */
 const sampleSize = 500;
@@ -40,7 +39,7 @@ export class Feed {
   /** The cause of the states `retrying` and `stopped`. */
   error = "";
   table: Table | undefined;
-  choices: ChartChoices | undefined;
+  choices: Choices | undefined;
   guesses = "";
   advice: readonly string[] = [];
   palette = new Palette();
@@ -118,7 +117,7 @@ export class Feed {
     return new Sample(events.map((event) => ({ ...event, stream: event.streamId })));
   }
 
-  async #load(sample: Sample, choices: ChartChoices, signal: AbortSignal): Promise<void> {
+  async #load(sample: Sample, choices: Choices, signal: AbortSignal): Promise<void> {
     const loaded = await loadTable(
       this.#requests,
       this.settings,

@@ -67,5 +67,6 @@ function widenForTrend(table: Table, sample: Sample): void {
     .groups(table.query.by)
     .map((rows) => usualInterval(rows.map((row) => times[row] as number)));
   const [first, last] = table.extent;
-  while (table.stepMs < Math.min(4 * quantile(intervals, 0.5), (last - first) / 40)) table.widen();
+  const stepMs = 4 * (quantile(intervals, 0.5) || 250);
+  while (table.stepMs < Math.min(stepMs, Math.max((last - first) / 40, 1000))) table.widen();
 }

@@ -10,7 +10,7 @@ export type Column = readonly (Scalar | undefined)[];
 
 export class Sample {
   readonly storedAt: readonly number[];
-  /** The length of each array of objects, by its pointer. */
+  /** The length of each array of objects, by its pointer. Only the newest event counts. */
   readonly #objectArrays = new Map<string, number>();
   readonly #columns = new Map<string, (Scalar | undefined)[]>();
 
@@ -18,6 +18,7 @@ export class Sample {
     const events = all.filter(({ deleted }) => !deleted);
     this.storedAt = events.map(({ createdAtMs }) => createdAtMs);
     events.forEach((event, row) => {
+      this.#objectArrays.clear();
       this.#add(row, "stream", event.stream);
       this.#add(row, "key", event.key);
       this.#add(row, "", jsonOf(event));

@@ -1,5 +1,6 @@
 // Relates the times in a sample's payloads to their times of storage.
 
+import { timeOf } from "./payload.js";
 import { distinct, quantile, type Sample, shareOf, wordsOf } from "./sample.js";
 
 const eventTimeName = /^(t|ts|time|timestamp|date|datetime)$/;
@@ -25,6 +26,17 @@ export const offsetsOf = (sample: Sample, name: string): number[] =>
     .times(name)
     .map((time, row) => time - (sample.storedAt[row] as number))
     .filter(Number.isFinite);
+
+/** True if the values can be times since 2000, and change in only one direction. A large counter does so too. */
+export function advancesLikeTime(sample: Sample, name: string): boolean {
+  const times = sample.values(name).map((value) => timeOf(value, name) ?? NaN);
+  const latest = (sample.storedAt.at(-1) ?? 0) + 48 * hourMs;
+  const changes = times.slice(1).map((time, row) => Math.sign(time - (times[row] as number)));
+  return (
+    times.every((time) => time >= Date.UTC(2000) && time < latest) &&
+    distinct(changes.filter(Boolean)) === 1
+  );
+}
 
 /** True if the offset from the time of storage is roughly constant, as with a wrong clock, a time zone or a delay. */
 export function followsStorage(sample: Sample, name: string): boolean {
