@@ -34,13 +34,14 @@ describe("the status page", () => {
     await shows(page, states, "website", "Up");
     assert.match(await page.locator("#services td:nth-child(3)").textContent(), /^\d+ ms$/);
     await shows(page, ".streamld-name", "website");
-    await guide.start("missing", `sh check.sh docs ${guide.url(3000)}/missing`);
-    await shows(page, failures, "docs", "HTTP 404");
+    await guide.start("missing", `sh check.sh 'the docs' ${guide.url(3000)}/missing`);
+    await shows(page, failures, "the docs", "HTTP 404");
+    await shows(await open(t, `${guide.url(3000)}/status.html`), "#summary", "1 of 2 services up");
     await guide.stop("web");
     await guide.start("checker", `sh check.sh website ${guide.url(3000)}`);
 
-    await shows(page, failures, "website", "No response", "docs", "HTTP 404");
-    await shows(page, states, "docs", "Down", "website", "Down");
+    await shows(page, failures, "website", "No response", "the docs", "HTTP 404");
+    await shows(page, states, "the docs", "Down", "website", "Down");
   });
 
   it("shows a month over one WebSocket, and is accessible at both widths and in both color schemes", async (t) => {
