@@ -10,7 +10,7 @@ HUB = {"hub", "hub/pattern", "encoding", "metrics", "base", "store"}
 BELOW_API = HUB | {"buckets", "delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
 EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
 BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
-HANDLERS = {"api/streams", "api/live", "api/websocket", "api/site", "api/durable"}
+HANDLERS = {"api/streams", "api/http_reads", "api/websocket", "api/site", "api/durable"}
 BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
@@ -157,8 +157,8 @@ def self_check():
         ("gateway/api/a.cpp", '"config/config.hpp"'), ("gateway/api/a.cpp", "<boost/beast/http.hpp>"),
         ("gateway/server/app.cpp", '"store/sqlite/engine.hpp"'), ("gateway/main.cpp", "<libpq-fe.h>"),
         ("gateway/auth/jwt.cpp", "<openssl/evp.h>"), ("gateway/auth/jwt_key.hpp", "<openssl/evp.h>"),
-        ("gateway/api/exchange/a.cpp", '"api/session.hpp"'), ("gateway/api/live/a.cpp", '"api/site/site.hpp"'),
-        ("gateway/api/streams/a.cpp", '"api/live/a.hpp"'), ("gateway/hub/hub.cpp", '"api/read/page.hpp"'),
+        ("gateway/api/exchange/a.cpp", '"api/session.hpp"'), ("gateway/api/http_reads/a.cpp", '"api/site/site.hpp"'),
+        ("gateway/api/streams/a.cpp", '"api/http_reads/a.hpp"'), ("gateway/hub/hub.cpp", '"api/read/live_read.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/postgres/reader.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/sqlite/reader.hpp"'),
         ("store/postgres/reader.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/open_store.hpp"'),
@@ -176,7 +176,7 @@ def self_check():
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),
         ("gateway/auth/jwt_key.cpp", "<openssl/evp.h>"), ("store/common/encoding.cpp", "<openssl/evp.h>"),
         ("gateway/api/session.cpp", '"api/exchange/exchange.hpp"'), ("gateway/server/shard.cpp", '"api/session.hpp"'),
-        ("gateway/api/live/a.cpp", '"api/read/page.hpp"'),
+        ("gateway/api/http_reads/a.cpp", '"api/read/live_read.hpp"'),
         ("store/postgres/reader.cpp", '"store/postgres/libpq/query.hpp"'),
         ("store/postgres/libpq/result.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/options.hpp"'),
     ]

@@ -14,8 +14,6 @@ answer_t lease_stream(exchange& request);    // PUT    /streams/{s}/lease
 answer_t publish_events(exchange& request);  // POST   /streams/{s}/events
 answer_t publish_to_many(exchange& request); // POST   /events
 answer_t trim_events(exchange& request);     // DELETE /streams/{s}/events
-answer_t get_event(exchange& request);       // GET    /streams/{s}/events/{n}
-answer_t get_buckets(exchange& request);     // GET    /streams/{s}/buckets, /events/buckets
 answer_t tell_activity(exchange& request);   // GET    /streams/{s}/activity
 answer_t list_consumers(exchange& request);  // GET    /streams/{s}/consumers
 answer_t get_consumer(exchange& request);    // GET    /streams/{s}/consumers/{c}
@@ -38,9 +36,11 @@ answer_t get_schema(exchange& request);         // GET /streams/{s}/schema
 answer_t set_schema(exchange& request);         // PUT /streams/{s}/schema, /schemas
 answer_t remove_schema(exchange& request);      // DELETE /streams/{s}/schema, /schemas
 
-// api/live/
+// api/http_reads/
 answer_t read_events(exchange& request);    // GET  /streams/{s}/events
 answer_t follow_streams(exchange& request); // GET  /events
+answer_t get_event(exchange& request);      // GET  /streams/{s}/events/{n}
+answer_t get_buckets(exchange& request);    // GET  /streams/{s}/buckets, /events/buckets
 answer_t answer_mirror(exchange& request);  // POST /streamld/mirror
 
 // api/websocket/

@@ -1,11 +1,11 @@
 // A range of events as NDJSON, in constant memory. It ends at the head that the request found.
 
 #include "api/http/problem.hpp"
-#include "api/live/compression.hpp"
-#include "api/live/live_responses.hpp"
+#include "api/http_reads/compression.hpp"
+#include "api/http_reads/page.hpp"
+#include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
-#include "api/read/page.hpp"
 #include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
 

@@ -1,4 +1,4 @@
-#include "api/live/compression.hpp"
+#include "api/http_reads/compression.hpp"
 
 #include "api/http/headers.hpp"
 #include "delivery/gzip_queue.hpp"

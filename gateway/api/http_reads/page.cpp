@@ -1,4 +1,4 @@
-#include "api/read/page.hpp"
+#include "api/http_reads/page.hpp"
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"

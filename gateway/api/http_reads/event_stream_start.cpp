@@ -1,4 +1,4 @@
-#include "api/live/event_stream_start.hpp"
+#include "api/http_reads/event_stream_start.hpp"
 
 #include "api/http/problem.hpp"
 #include "base/percent_encoding.hpp"

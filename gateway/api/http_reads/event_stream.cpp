@@ -2,8 +2,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"
-#include "api/live/event_stream_start.hpp"
-#include "api/live/live_responses.hpp"
+#include "api/http_reads/event_stream_start.hpp"
+#include "api/http_reads/responses.hpp"
 #include "api/read/event_stream_session.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"

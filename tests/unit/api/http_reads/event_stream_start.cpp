@@ -1,11 +1,11 @@
-#include "api/live/event_stream_start.hpp"
+#include "api/http_reads/event_stream_start.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 using streamld::api::parse_event_id;
 using streamld::api::parse_event_ids;
 
-BOOST_AUTO_TEST_SUITE(api_live_event_stream_start)
+BOOST_AUTO_TEST_SUITE(api_http_reads_event_stream_start)
 
 BOOST_AUTO_TEST_CASE(an_id_is_a_position_perhaps_with_an_epoch) {
     BOOST_TEST(parse_event_id("41").value().after == 41);

@@ -3,10 +3,10 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"
-#include "api/live/live_responses.hpp"
+#include "api/http_reads/page.hpp"
+#include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
-#include "api/read/page.hpp"
 #include "api/read/replica_wait.hpp"
 #include "delivery/page_sink.hpp"
 #include "hub/stream/stream_subscription.hpp"
