@@ -222,9 +222,6 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     if (head.query.empty() || serves_file(row)) return {&row, std::nullopt};
     request.query = is_durable ? known_parameters(request.raw_query(), row)
                                : parameters(request.raw_query(), row.query_names);
-    // The handler checks again for the streams that the query names.
-    if (const auto* consumer = request.query.find("consumer"))
-        request.rights.require_consumer(request.names.empty() ? "" : request.names[0], *consumer);
     return {&row, std::nullopt};
 }
 

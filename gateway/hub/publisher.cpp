@@ -34,7 +34,6 @@ void publisher::slot::record(bool is_accepted, bool is_server_error) const {
 
 [[gnu::flatten]] boost::asio::awaitable<store::append_outcome>
 publisher::publish(store::append_request&& request) {
-    if (is_draining_) throw store::error{store::errc::closed, "the gateway is shutting down"};
     const std::size_t events = request.events.size();
     const slot waiting(*this);
     try {

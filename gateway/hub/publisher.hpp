@@ -50,19 +50,16 @@ public:
         store::engine& log,
         probes& counters,
         waiting_publishes& waiting,
-        const std::atomic<bool>& is_draining,
         std::chrono::milliseconds publish_timeout
     ) noexcept
-        : engine_(log), probes_(counters), waiting_(waiting), is_draining_(is_draining),
-          publish_timeout_(publish_timeout) {}
+        : engine_(log), probes_(counters), waiting_(waiting), publish_timeout_(publish_timeout) {}
 
     /// Takes a slot, and returns when the events are durable. Throws store::error, including
-    /// `closed` during shutdown and `busy` if too many publishes are waiting. `request` must live
+    /// `busy` if too many publishes are waiting. `request` must live
     /// until the result is awaited.
     boost::asio::awaitable<store::append_outcome> publish(store::append_request&& request);
 
-    /// These store and count events without taking a slot. Durable Streams combines requests into
-    /// one write and retries it, so its POST requests hold their own slots. A PUT has none. They
+    /// For these, the caller holds the slots, because one write can combine several requests. They
     /// throw store::error.
     boost::asio::awaitable<store::append_outcome>
     append(store::append_request request, store::deadline_t deadline);
@@ -73,7 +70,6 @@ private:
     store::engine& engine_;
     probes& probes_;
     waiting_publishes& waiting_;
-    const std::atomic<bool>& is_draining_;
     std::chrono::milliseconds publish_timeout_;
 };
 

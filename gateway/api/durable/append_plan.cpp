@@ -61,6 +61,7 @@ append_plan::append_plan(std::string stream, stream_state state) : state_(std::m
 }
 
 void append_plan::add(const append_order& order) {
+    if (order.denial) return judged_.push_back({order.denial->to_response(), std::nullopt});
     auto answer = judge(order);
     judged_.push_back({std::move(answer), state_.bounds});
 }
@@ -84,7 +85,7 @@ net::response append_plan::judge(const append_order& order) {
     if (!order.seq.empty() && order.seq <= state_.attributes[seq_attribute])
         return conflict("Stream-Seq must sort after the Stream-Seq of the previous append")
             .to_response();
-    if (order.refusal) return order.refusal->to_response();
+    if (order.verdict.violation) return order.verdict.violation->to_response();
     return accept(order);
 }
 
@@ -113,7 +114,7 @@ std::vector<net::response> append_plan::take_answers(store::offset_t head) {
     const store::offset_t events_of_others = head - state_.bounds.head;
     std::vector<net::response> answers;
     for (auto& [answer, bounds] : judged_) {
-        tell_place(answer, bounds, bounds.head + events_of_others);
+        if (bounds) tell_place(answer, *bounds, bounds->head + events_of_others);
         answers.push_back(std::move(answer));
     }
     return answers;

@@ -3,7 +3,7 @@
 // they change into one request to the store. The answers hold once that is stored. No waiting.
 
 #include "api/durable/stream_state.hpp"
-#include "api/http/problem.hpp"
+#include "api/publish/write_admission.hpp"
 #include "net/response.hpp"
 
 #include <cstdint>
@@ -20,13 +20,11 @@ struct producer_mark {
 };
 
 /// One POST. Without events and without a close it only renews the stream's TTL.
-struct append_order {
-    store::append_request append;
+struct append_order : grouped_write {
     bool has_body = false; // True also for `[]`, which has no events.
     std::string seq;       // Stream-Seq; empty: none.
     std::string producer;  // The name of its attribute; empty: none.
     producer_mark mark;
-    std::unique_ptr<problem> refusal; // By the stream's schema; not for a producer's repeat.
 };
 
 class append_plan {
@@ -50,7 +48,8 @@ public:
 private:
     struct judged {
         net::response answer;
-        store::stream_bounds bounds; // Behind it, if no other writer came between.
+        // After the append, if no other writer came between. A denied client learns nothing.
+        std::optional<store::stream_bounds> bounds;
     };
 
     [[nodiscard]] net::response judge(const append_order& order);

@@ -1,10 +1,10 @@
 #include "api/durable/appending.hpp"
 
 #include "api/durable/append_queues.hpp"
-#include "hub/publisher.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <exception>
 #include <set>
@@ -52,36 +52,31 @@ std::vector<std::string> attributes_named_by(const std::vector<waiting_ptr>& gro
     return {names.begin(), names.end()};
 }
 
-/// A plain append is faster, because it shares its commit with other streams. It cannot check the
-/// epoch, but an expected head above 0 prevents it from recreating a deleted stream.
-bool is_plain_append(const store::amend_request& change) {
-    return change.attributes.empty() && !change.rule && change.append.expected_head > 0;
-}
-
 /// Another gateway, protocol or SQL client can write between the lookup and the commit. The commit
 /// then stores nothing, and the group is checked again.
 boost::asio::awaitable<std::vector<net::response>>
 check_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
+    write_admission admission(request);
+    std::vector<grouped_write*> members(group.size());
+    std::ranges::transform(group, members.begin(), [](const auto& one) { return &one->order; });
     bool was_overtaken = false;
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
         const auto state = co_await look_up(request, attributes_named_by(group));
         if (!state.bounds.exists)
             co_return std::vector(group.size(), no_such_stream().to_response());
         append_plan plan(request.names[0], state);
-        for (const auto& one : group)
-            plan.add(one->order);
-        if (!plan.has_change()) co_return plan.take_answers(state.bounds.head);
-        const bool takes_any_head = was_overtaken && !plan.depends_on_head();
-        auto change = plan.take_change();
-        if (takes_any_head) change.append.expected_head.reset();
+        const write_admission::combiner combine = [&]() -> std::optional<store::amend_request> {
+            for (const auto& one : group)
+                plan.add(one->order);
+            if (!plan.has_change()) return std::nullopt;
+            const bool takes_any_head = was_overtaken && !plan.depends_on_head();
+            auto change = plan.take_change();
+            if (takes_any_head) change.append.expected_head.reset();
+            return change;
+        };
         try {
-            auto& writer = request.shard.publisher;
-            if (is_plain_append(change)) {
-                const auto outcome = co_await writer.append(std::move(change.append), deadline);
-                co_return plan.take_answers(outcome.last);
-            }
-            const auto info = co_await writer.amend(std::move(change), deadline);
-            co_return plan.take_answers(info.bounds.head);
+            const auto head = co_await admission.append_group(members, combine, deadline);
+            co_return plan.take_answers(head.value_or(state.bounds.head));
         } catch (const store::error& error) {
             was_overtaken = error.which() == store::errc::precondition ||
                             error.which() == store::errc::stream_closed;
@@ -113,7 +108,7 @@ boost::asio::awaitable<void> commit_group(exchange& request) {
 } // namespace
 
 boost::asio::awaitable<net::response> submit_append(exchange& request, append_order order) {
-    const publisher::slot slot(request.shard.publisher);
+    const publisher::slot slot = write_admission(request).take_slot();
     // A read that renews the TTL also waits here, but the metrics do not count it as a publish.
     const bool is_publish = !order.append.events.empty() || order.append.closes;
     const auto own = std::make_shared<waiting_append>();

@@ -79,10 +79,7 @@ boost::asio::awaitable<std::string> receive_body(exchange& request, const conten
         );
     const auto& limits = request.shard.settings;
     const auto bytes_max = type.is_json() ? limits.body_bytes_max : limits.payload_bytes_max;
-    const bool has_arrived = request.http->take_arrived_body(bytes_max);
-    meter_publish(request);
-    if (!has_arrived) co_await read_body(request, bytes_max);
-    refuse_while_draining(request, "requests of this kind");
+    if (!take_publish_body(request, bytes_max)) co_await read_body(request, bytes_max);
     co_return std::move(request.http->body());
 }
 

@@ -4,7 +4,7 @@
 
 #include "api/durable/stream_state.hpp"
 #include "api/exchange/exchange.hpp"
-#include "api/read/live_read.hpp"
+#include "api/read/open_read.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace streamld::api::durable {
 
-/// An answer ends behind the event that reaches it.
+/// A response ends after the event that reaches this size.
 inline constexpr std::size_t part_bytes_max = std::size_t{1} << 20;
 
 struct read_start {
@@ -35,12 +35,10 @@ struct read_part {
 /// Why a reader cannot go on from its offset: 410, or 404 where the stream is gone.
 [[nodiscard]] problem lost_place(store::verdict why, const store::stream_bounds& bounds);
 
-/// Where a live read begins. Throws problem.
-boost::asio::awaitable<opened_read>
-open_live(exchange& request, const read_start& start, read_kind kind);
-
-/// The next events, or none when the time is over or the stream closed. Throws problem.
-boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_start& start);
+/// Reads one response's events. A long-poll has none if its time is over or the stream has closed.
+/// Throws problem.
+boost::asio::awaitable<read_part>
+collect_part(exchange& request, const read_start& start, opened_read opened);
 
 /// Hands the connection over to an event stream.
 void begin_event_stream(exchange& request, const read_start& start, opened_read opened);

@@ -3,7 +3,6 @@
 #include "api/durable/appending.hpp"
 #include "api/durable/handlers.hpp"
 #include "api/http/headers.hpp"
-#include "api/publish/validate_and_publish.hpp"
 
 #include <utility>
 
@@ -57,9 +56,11 @@ answer_t post_append(exchange& request) {
     if (order.append.events.empty() && !order.append.closes)
         throw problem(kind::invalid_payload, "the body contains nothing to append");
 
-    order.refusal = check_publish(request.shard, order.append);
-    auto response = co_await submit_append(request, std::move(order));
-    co_return response;
+    order.rights = request.rights;
+    write_admission admission(request);
+    admission.accept();
+    admission.validate(order.append, {}, order.verdict); // The group's shard then need not.
+    co_return co_await submit_append(request, std::move(order));
 }
 
 } // namespace streamld::api::durable

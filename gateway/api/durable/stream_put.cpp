@@ -4,7 +4,7 @@
 #include "api/durable/stream_state.hpp"
 #include "api/durable/wire.hpp"
 #include "api/http/headers.hpp"
-#include "api/publish/validate_and_publish.hpp"
+#include "api/publish/write_admission.hpp"
 #include "base/moment.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/rule_registry.hpp"
@@ -85,7 +85,6 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
-    if (const auto refusal = check_publish(request.shard, first)) throw *refusal;
     store::amend_request making;
     making.append = first;
     making.attributes[type_attribute] = wish.type.text;
@@ -100,7 +99,8 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
         making.rule = holding ? holding->rule : store::retention_rule();
         making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;
     }
-    const auto made = co_await request.shard.publisher.amend(std::move(making), request.deadline());
+    write_admission admission(request);
+    const auto made = co_await admission.amend(std::move(making));
     auto answer = answer_at_head(201, made.bounds);
     answer.set("Content-Type", wish.type.text);
     answer.set("Location", request.host_url().append(request.path()));

@@ -7,7 +7,6 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/read/gap_answer.hpp"
-#include "api/read/mirror_wait.hpp"
 #include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
 #include "base/utf8.hpp"
@@ -39,44 +38,23 @@ std::string_view value_or(const std::string* given, std::string_view otherwise) 
     return given != nullptr ? std::string_view(*given) : otherwise;
 }
 
-void require_place(
-    exchange& request, const stream_place& place, const store::stream_bounds& bounds
-) {
-    const auto verdict = store::judge(place.after, place.epoch, bounds);
-    if (verdict == store::verdict::resolvable) return;
-    request.shard.counters.gap_told(reason_of(verdict));
-    throw lost_place(verdict, bounds);
-}
-
-store::offset_t
-resolve(exchange& request, std::string_view offset, const store::stream_bounds& bounds) {
-    if (offset == "-1") return bounds.horizon;
-    if (offset == "now") return bounds.head;
-    const auto place = parse_place(offset);
-    if (!place)
+/// The caller resolves `now`.
+subscribe_request requested_start(const exchange& request, std::string_view offset) {
+    subscribe_request wanted{request.names[0], {store::start_kind::oldest}};
+    wanted.kind = read_kind::page;
+    wanted.page_size = {part_events_max, part_bytes_max};
+    wanted.is_strict = true;
+    wanted.waits_for_mirror = true;
+    if (const auto place = parse_place(offset)) {
+        wanted.start = {store::start_kind::after, place->after};
+        wanted.epoch = place->epoch;
+    } else if (offset != "-1" && offset != "now" && !request.is_head) {
         throw problem(
             kind::invalid_cursor,
             "`offset` must be -1, now, or the value of a Stream-Next-Offset header"
         );
-    require_place(request, *place, bounds);
-    return place->after;
-}
-
-/// At a mirror or a read replica, the reader's offset may still be on its way.
-boost::asio::awaitable<stream_state> look_up_for(exchange& request, std::string_view offset) {
-    hub& shard_hub = request.shard.hub;
-    const std::string& stream = request.names[0];
-    const auto place = parse_place(offset);
-    if (is_replica(request.shard)) {
-        const expected_stream expected{stream, place ? place->after : 0, place ? place->epoch : ""};
-        co_await await_stream(request.shard, expected);
     }
-    stream_state state = co_await look_up(request);
-    if (place && place->after > state.bounds.head && shard_hub.limits().mirrored.has(stream)) {
-        co_await await_copy(shard_hub, stream, state.bounds, place->after, place->epoch);
-        state = co_await look_up(request);
-    }
-    co_return state;
+    return wanted;
 }
 
 std::string time_with_milliseconds(std::int64_t moment) {
@@ -92,34 +70,6 @@ net::response metadata_of(const stream_state& state) {
     else if (state.rule.expire_at)
         answer.set("Stream-Expires-At", time_with_milliseconds(*state.rule.expire_at));
     return answer;
-}
-
-boost::asio::awaitable<read_part>
-read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
-    read_part part{start.state.bounds, start.after, {}};
-    read_content content(start.state.type);
-    if (start.after < part.bounds.head) {
-        if (!request.http->try_reserve(part_bytes_max))
-            co_await reserve_response(request, part_bytes_max);
-        store::read_request wanted;
-        wanted.stream = request.names[0];
-        wanted.after = start.after;
-        wanted.events_max = part_events_max;
-        wanted.bytes_max = part_bytes_max;
-        const auto page = co_await request.read(&store::engine::read, std::move(wanted));
-        const stream_place from{
-            is_from_oldest ? page.bounds.horizon : start.after, part.bounds.epoch};
-        require_place(request, from, page.bounds);
-        block_builder builder(request.names[0], page.bounds.epoch, content.format());
-        for (const auto& event : page.events)
-            builder.add(event);
-        const frame_block& block = builder.frames();
-        if (!block.empty()) content.add(block.bytes(0, block.size()));
-        part.bounds = page.bounds;
-        part.through = page.scanned;
-    }
-    part.body = content.take();
-    co_return part;
 }
 
 /// An append can end within a character, which an SSE response withholds until it is complete. The
@@ -173,6 +123,7 @@ net::response part_answer(exchange& request, const read_start& start, read_part 
 /// The append queue merges many renewals into one write. The read continues even if that fails.
 boost::asio::awaitable<void> renew_ttl(exchange& request) {
     append_order nothing;
+    nothing.append.stream = request.names[0];
     co_await submit_append(request, std::move(nothing));
 }
 
@@ -181,35 +132,39 @@ boost::asio::awaitable<void> renew_ttl(exchange& request) {
 answer_t read_stream(exchange& request) {
     const auto mode = mode_of(request.query);
     if (mode != read_mode::at_once) refuse_while_draining(request, "subscriptions");
-    read_start start;
     const auto offset = value_or(request.query.find("offset"), "-1");
-    hub& shard_hub = request.shard.hub;
-    start.notice.add_if(shard_hub.stale.has(request.names[0]), omission::stale);
-    start.state = co_await look_up_for(request, offset);
+    subscribe_request wanted = requested_start(request, offset);
+    // The stream's content type determines the format in which it is opened.
+    co_await admit_read(request.shard, request.rights, wanted);
+    read_start start;
+    start.state = co_await look_up(request);
     const auto& bounds = start.state.bounds;
     if (!bounds.exists) throw no_such_stream();
     if (request.is_head) co_return metadata_of(start.state);
-    start.after = resolve(request, offset, bounds);
-    if (mode != read_mode::at_once)
-        start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));
     if (start.state.renewed_rule() && !is_replica(request.shard)) co_await renew_ttl(request);
 
-    read_part part{bounds};
-    if (mode == read_mode::long_poll && start.after == bounds.head && !bounds.is_closed)
-        part = co_await wait_for_part(request, start);
-    else if (mode != read_mode::event_stream)
-        part = co_await read_stored(request, start, offset == "-1");
-    if (offset == "-1" && part.bounds.horizon > 0) {
-        const read_queue::slot slot = co_await request.take_read_slot();
-        const auto lost = co_await shard_hub.losses.lost_events(request.names[0], part.bounds);
-        start.notice.add(lost);
+    if (wanted.epoch.empty()) wanted.epoch = bounds.epoch;
+    if (offset == "now") wanted.start = {store::start_kind::after, bounds.head};
+    if (offset == "now") wanted.through = bounds.head;
+    const bool is_at_head = (offset == "-1" ? bounds.horizon : wanted.start.value) == bounds.head;
+    if (mode == read_mode::long_poll && is_at_head && !bounds.is_closed)
+        wanted.kind = read_kind::long_poll;
+    if (mode == read_mode::event_stream) wanted.kind = read_kind::live;
+    const auto format = read_content(start.state.type).format();
+    opened_read opened =
+        co_await open_read(request.shard, request.rights, std::move(wanted), format);
+    if (const auto gap = opened.gap()) throw lost_place(gap->reason, gap->bounds);
+    start.after = opened.stream.after;
+    start.notice = opened.notice();
+    if (mode != read_mode::at_once)
+        start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));
+    if (mode != read_mode::event_stream) {
+        read_part part = co_await collect_part(request, start, std::move(opened));
+        start.notice.add_if(request.shard.hub.stale.has(request.names[0]), omission::stale);
+        co_return part_answer(request, start, std::move(part));
     }
-    start.notice.add_if(shard_hub.stale.has(request.names[0]), omission::stale);
-    if (mode != read_mode::event_stream) co_return part_answer(request, start, std::move(part));
-
     if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)
         start.partial_character = co_await read_partial_character(request, start.after);
-    opened_read opened = co_await open_live(request, start, read_kind::live);
     begin_event_stream(request, start, std::move(opened));
     co_return std::nullopt;
 }

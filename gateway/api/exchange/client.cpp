@@ -33,6 +33,11 @@ void meter_publish(const exchange& request) {
         meter_publish(request.shard, request.rights, client_of(request));
 }
 
+bool take_publish_body(exchange& request, std::size_t bytes_max) {
+    meter_publish(request);
+    return request.http->take_arrived_body(bytes_max);
+}
+
 bool try_meter_publish(const exchange& request) {
     publish_rates& rates = request.shared.limits.rates;
     return !rates.has_limit() || is_within_rate(rates, request.rights, client_of(request));

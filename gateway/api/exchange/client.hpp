@@ -16,7 +16,10 @@ namespace streamld::api {
 /// Counts one publish, where there is a limit. Throws problem if it comes too early.
 void meter_publish(shard_services& shard, const access& rights, std::uint64_t client);
 void meter_publish(const exchange& request);
-/// Returns false instead of throwing, for a caller that waits and tries again.
+/// Also takes the body, which usually arrives with its head. If it returns false, call read_body().
+[[nodiscard]] bool take_publish_body(exchange& request, std::size_t bytes_max);
+/// Like meter_publish(), but returns false instead of throwing, for a caller that waits and tries
+/// again.
 [[nodiscard]] bool try_meter_publish(const exchange& request);
 
 } // namespace streamld::api

@@ -1,8 +1,7 @@
 #pragma once
 // The check that holds back a user's reads and writes while the gateway's revocations may be
-// outdated (docs/reference/revocation.md). Every transport calls it after it has received input
-// from the client, and before it responds with the result of a read. Running subscriptions pause
-// on the same condition; see live_read. On the session's coroutine.
+// outdated (docs/reference/revocation.md). Running subscriptions pause on the same
+// condition; see live_read. On the session's coroutine.
 
 #include "api/exchange/exchange.hpp"
 
@@ -19,6 +18,8 @@ namespace streamld::api {
 [[nodiscard]] inline bool must_wait_for_revocations(const exchange& request) noexcept {
     return must_wait_for_revocations(request.rights) && request.needed != auth::right::monitor;
 }
+
+[[nodiscard]] problem revocations_unavailable();
 
 /// Throws problem if the user is revoked, or if the revocations cannot be read in time.
 boost::asio::awaitable<void> wait_for_revocations(shard_services& shard, const access& rights);

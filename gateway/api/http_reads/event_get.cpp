@@ -4,7 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/cloud_binding.hpp"
-#include "api/read/replica_wait.hpp"
+#include "api/read/open_read.hpp"
 #include "base/json_string.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/cloud_events.hpp"
@@ -102,10 +102,9 @@ net::response event_answer(exchange& request, const store::event_page& page, eve
 answer_t get_event(exchange& request) {
     const auto form = read_event_form(request);
     const auto number = read_number(request.names[1]);
-    if (is_replica(request.shard)) {
-        const expected_stream expected{request.names[0], number};
-        co_await await_stream(request.shard, expected);
-    }
+    const subscribe_request page_of_one{
+        .stream = request.names[0], .kind = read_kind::page, .through = number};
+    co_await admit_read(request.shard, request.rights, page_of_one);
     const std::size_t bytes_max = request.shard.settings.payload_bytes_max;
     if (!request.http->try_reserve(bytes_max)) co_await reserve_response(request, bytes_max);
     store::read_request wanted;

@@ -89,11 +89,7 @@ void follow_named(
 } // namespace
 
 answer_t answer_event_stream(exchange& request, std::vector<std::string> streams) {
-    for (const std::string& stream : streams)
-        request.rights.require(auth::right::subscribe, stream);
     event_stream_start start = read_event_stream_start(request, streams);
-    for (const subscribe_request& wanted : start.requests)
-        request.rights.require_consumer(wanted.stream, wanted.start.consumer);
     const sse_options& options = start.options;
     net::response head = event_stream_head();
     add_addresses(request, head);

@@ -7,7 +7,6 @@
 #include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
-#include "api/read/replica_wait.hpp"
 #include "delivery/page_sink.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
@@ -140,8 +139,6 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
 
 answer_t answer_page(exchange& request, wire_format format) {
     subscribe_request wanted = requested_page(request);
-    // A page that waits for the standby must not hold memory that other requests need.
-    if (is_replica(request.shard)) co_await await_start(request.shard, wanted, true);
     if (!request.http->try_reserve(page_bytes_max))
         co_await reserve_response(request, page_bytes_max);
     for (;;) {

@@ -8,8 +8,8 @@
 #include "api/publish/event_broker.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/streaming_publish.hpp"
-#include "api/publish/validate_and_publish.hpp"
 #include "api/publish/webhook.hpp"
+#include "api/publish/write_admission.hpp"
 #include "base/concat.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
@@ -90,17 +90,15 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_events(wanted, std::move(body), request.shard.settings);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
-    if (signer != nullptr && !request.rights.allowed())
-        require_permissions(*signer, wanted.request);
+    if (signer == nullptr || request.rights.allowed()) return;
+    require_permissions(*signer, wanted.request);
+    request.rights = access(); // The signature authorizes exactly this publish.
 }
 
 answer_t publish_whole_body(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
     const auto bytes_max = longest_body(wanted, request.shard.settings);
-    // Most come with their head.
-    const bool has_arrived = request.http->take_arrived_body(bytes_max);
-    meter_publish(request);
-    if (!has_arrived) co_await read_body(request, bytes_max);
+    if (!take_publish_body(request, bytes_max)) co_await read_body(request, bytes_max);
     const auth::webhook_secret* signer = nullptr;
     bool may_retry_differ = false;
     if (request.webhook) {
@@ -116,10 +114,10 @@ answer_t publish_whole_body(exchange& request) {
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
+    write_admission admission(request);
     try {
-        const auto outcome = co_await validate_and_publish(
-            request.shard, std::move(wanted.request), wanted.last_lines
-        );
+        auto publishing = admission.publish(std::move(wanted.request), wanted.last_lines);
+        const auto outcome = co_await std::move(publishing);
         if (!form.has_events) {
             const auto info = co_await request.read(&store::engine::info, request.names[0]);
             form.is_abandoned = info && info->bounds.is_abandoned;

@@ -5,7 +5,6 @@
 #include "api/exchange/handlers.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
-#include "api/publish/validate_and_publish.hpp"
 #include "base/json_string.hpp"
 #include "base/time_slice.hpp"
 
@@ -35,10 +34,9 @@ store::append_request read_batch_options(const exchange& request) {
     return std::move(wanted.request);
 }
 
-void require_writable(const exchange& request, const addressed_event& found) {
+void require_writable(exchange& request, const addressed_event& found) {
     try {
-        request.rights.require(auth::right::publish, found.stream);
-        refuse_mirrored(request.shard, found.stream);
+        write_admission(request).check_client(found.stream);
     } catch (problem& denial) {
         denial.with_line(found.line);
         throw;
@@ -73,19 +71,18 @@ check_batch_schemas(exchange& request, std::span<stream_batch> batches) {
     time_slice slice;
     for (stream_batch& batch : batches) {
         if (slice.is_over()) co_await slice.yield();
-        const auto rejection = check_publish(request.shard, batch.publish, batch.lines);
-        if (!rejection) continue;
+        write_admission(request).validate(batch.publish, batch.lines, batch.verdict);
+        if (!batch.verdict.violation) continue;
         // A batch that was stored before the schema changed must get its original outcome.
         if (const std::string& key = batch.publish.idempotency_key; !key.empty()) {
             auto lookup = request.read(&store::engine::find_publish, batch.stream, key);
             const auto earlier = co_await std::move(lookup);
-            // With this head, the store can replay the batch but cannot store it.
-            batch.publish.expected_head = store::offset_max;
             if (earlier) continue;
         }
-        request.shard.counters.publish_refused(rejection->status() >= 500);
-        if (rejection->which() != kind::schema_violation) rejection->with_line(batch.lines.front());
-        throw problem(*rejection);
+        problem rejection = *batch.verdict.violation;
+        request.shard.counters.publish_refused(rejection.status() >= 500);
+        if (rejection.which() != kind::schema_violation) rejection.with_line(batch.lines.front());
+        throw rejection;
     }
 }
 
@@ -134,12 +131,9 @@ net::response results_response(std::span<const stream_batch> batches, std::strin
 answer_t publish_to_many(exchange& request) {
     const auto options = read_batch_options(request);
     const std::size_t bytes_max = request.shard.settings.body_bytes_max;
-    const bool has_arrived = request.http->take_arrived_body(bytes_max);
-    meter_publish(request);
-    if (!has_arrived) co_await read_body(request, bytes_max);
+    if (!take_publish_body(request, bytes_max)) co_await read_body(request, bytes_max);
     auto batches = co_await read_batches(request, options);
     co_await check_batch_schemas(request, batches);
-    refuse_while_draining(request, "events");
     co_await store_batches(request, batches);
     auto results = co_await encode_results(batches);
     co_return results_response(batches, std::move(results));

@@ -1,6 +1,6 @@
 #pragma once
 // Parses and validates the headers and body of an HTTP publish (docs/reference/events.md). The next
-// step is validate_and_publish.hpp. Pure; any thread. Invalid input throws problem.
+// step is write_admission.hpp. Pure; any thread. Invalid input throws problem.
 
 #include "api/exchange/conditions.hpp"
 #include "api/http/negotiation.hpp"

@@ -1,6 +1,5 @@
 #include "api/publish/stream_batches.hpp"
 
-#include "api/exchange/revocation_wait.hpp"
 #include "base/job_log.hpp"
 #include "base/nursery.hpp"
 #include "base/time_slice.hpp"
@@ -19,7 +18,10 @@ namespace {
 /// Keeps a bounded number of one request's batches in the store's queue.
 class batch_window {
 public:
-    explicit batch_window(exchange& request) : request_(request), finished_(request.shard.turn) {}
+    explicit batch_window(exchange& request)
+        : request_(request), admission_(request), finished_(request.shard.turn) {
+        admission_.accept();
+    }
 
     boost::asio::awaitable<void> submit(std::span<stream_batch> batches, nursery& jobs) {
         time_slice slice;
@@ -27,13 +29,7 @@ public:
             if (slice.is_over()) co_await slice.yield();
             while (!has_room())
                 co_await finished_.wait();
-            try {
-                if (!outage_ && must_wait_for_revocations(request_))
-                    co_await wait_for_revocations(request_);
-            } catch (const problem& denial) {
-                outage_ = std::make_shared<problem>(denial);
-            }
-            batch.failure = outage_ ? outage_ : check_rights(batch.stream);
+            batch.failure = outage_;
             if (batch.failure) continue;
             ++pending_;
             jobs.spawn("publish", append(batch));
@@ -53,26 +49,14 @@ private:
         return pending_ == 0 || (pending_ < std::min(pending_max, share) && waiting.now < share);
     }
 
-    /// The token can expire or lose its permissions while earlier batches wait.
-    std::shared_ptr<const problem> check_rights(const std::string& stream) {
-        try {
-            reauthorize(request_);
-            request_.rights.require(auth::right::publish, stream);
-            return nullptr;
-        } catch (const problem& denial) {
-            return std::make_shared<problem>(denial);
-        }
-    }
-
-    // publisher::publish() would reject the rest of the request during a drain.
     boost::asio::awaitable<void> append(stream_batch& batch) {
-        const publisher::slot slot(request_.shard.publisher);
         try {
-            if (slot.exceeds_limit()) throw store::error(store::errc::busy);
-            auto appending =
-                request_.shard.publisher.append(std::move(batch.publish), slot.deadline());
-            batch.outcome = co_await std::move(appending);
+            auto publishing =
+                admission_.publish(std::move(batch.publish), batch.lines, batch.verdict);
+            batch.outcome = co_await std::move(publishing);
             give_up_at_ = request_.deadline();
+        } catch (const problem& denial) {
+            fail(batch, denial);
         } catch (const store::error& error) {
             fail(batch, problem(error));
         } catch (const std::exception&) {
@@ -83,7 +67,6 @@ private:
                 )
             );
         }
-        slot.record(!batch.failure, batch.failure && batch.failure->status() >= 500);
         --pending_;
         finished_.notify();
     }
@@ -100,6 +83,7 @@ private:
     }
 
     exchange& request_;
+    write_admission admission_;
     wakeup finished_;
     std::size_t pending_ = 0;
     store::deadline_t give_up_at_ = request_.deadline();

@@ -2,8 +2,7 @@
 // Stores the validated batches of POST /events, one for each stream. They share the engine's group
 // commits, and succeed or fail independently. Runs on the session's shard.
 
-#include "api/exchange/exchange.hpp"
-#include "api/http/problem.hpp"
+#include "api/publish/write_admission.hpp"
 
 #include <memory>
 #include <span>
@@ -16,13 +15,14 @@ struct stream_batch {
     std::string stream;
     store::append_request publish;  // It is moved to the store.
     std::vector<std::size_t> lines; // The line number of each event.
+    schema_verdict verdict;
     store::append_outcome outcome;
     std::shared_ptr<const problem> failure;
 };
 
 /// Sets the outcome or the failure of every batch. It continues if the client disconnects or a
-/// drain begins, so that neither leaves the request half stored. It throws if the session is
-/// cancelled.
+/// drain begins, so that neither leaves the request half stored. It throws if the drain has
+/// already begun, or if the session is cancelled.
 boost::asio::awaitable<void> store_batches(exchange& request, std::span<stream_batch> batches);
 
 } // namespace streamld::api

@@ -7,7 +7,6 @@
 #include "api/publish/event_splitter.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/streaming_writer.hpp"
-#include "api/publish/validate_and_publish.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
 
@@ -113,8 +112,7 @@ private:
     boost::asio::awaitable<net::body_part> read_part() {
         std::string part;
         const auto state = co_await request_.http->read_body_part(part, silent_writer_interval);
-        refuse_while_draining(request_, "events");
-        reauthorize(request_);
+        write_admission(request_).check_client(wanted_.request.stream);
         splitter_.add(part);
         if (state == net::body_part::last) splitter_.finish();
         co_return state;
@@ -167,7 +165,8 @@ private:
 answer_t publish_streaming(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
     const split_format format = choose_split_format(request, wanted);
-    if (const auto rejection = check_publish(request.shard, wanted.request)) throw *rejection;
+    schema_verdict verdict;
+    write_admission(request).validate(wanted.request, {}, verdict); // Options can conflict.
     meter_publish(request);
     wanted.request.expected_head = wanted.condition.head;
     if (!wanted.condition.is_settled())

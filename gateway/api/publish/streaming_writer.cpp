@@ -1,14 +1,7 @@
 #include "api/publish/streaming_writer.hpp"
 
-#include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/revocation_wait.hpp"
-#include "api/http/problem.hpp"
-#include "api/publish/validate_and_publish.hpp"
 #include "store/common/fingerprint.hpp"
-
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -26,12 +19,6 @@ constexpr std::size_t streamed_batch_bytes = std::size_t{128} * 1024;
 std::size_t buffered_bytes(const store::new_event& event) noexcept {
     constexpr std::size_t overhead_bytes = 128;
     return overhead_bytes + event.payload.size() + (event.key ? event.key->size() : 0);
-}
-
-boost::asio::awaitable<void> pause_publishing(exchange& request) {
-    boost::asio::steady_timer timer(request.shard.turn.loop(), std::chrono::milliseconds(50));
-    co_await timer.async_wait(boost::asio::use_awaitable);
-    refuse_while_draining(request, "events");
 }
 
 } // namespace
@@ -83,7 +70,8 @@ boost::asio::awaitable<void> streaming_writer::finish() {
     close.stream = options_.stream;
     close.expected_head = options_.expected_head;
     close.closes = true;
-    co_await store_batch(std::move(close));
+    const schema_verdict unchecked;
+    co_await store_batch(std::move(close), unchecked);
     if (lease_) lease_->forget(options_.stream, {});
 }
 
@@ -130,14 +118,15 @@ bool streaming_writer::skip_earlier_batch() {
 boost::asio::awaitable<void> streaming_writer::store_valid_events() {
     // The request itself was counted for its first batch.
     while (stored_.count > stored_.skipped && !try_meter_publish(request_))
-        co_await pause_publishing(request_);
-    std::size_t count = std::min(events_.size(), request_.shard.settings.batch_events_max);
+        co_await pause();
+    const std::size_t count = std::min(events_.size(), request_.shard.settings.batch_events_max);
     auto batch = make_batch(count);
-    const auto rejection =
-        check_publish(request_.shard, batch, std::span(lines_).first(count), &count);
-    batch.events.resize(count);
-    if (count > 0) {
-        const bool is_stored = co_await store_batch(std::move(batch));
+    schema_verdict verdict;
+    admission_.validate(batch, std::span(lines_).first(count), verdict);
+    const auto rejection = std::exchange(verdict.violation, nullptr);
+    if (rejection) batch.events.resize(verdict.first_invalid);
+    if (!batch.events.empty()) {
+        const bool is_stored = co_await store_batch(std::move(batch), verdict);
         if (!is_stored) co_return;
     }
     if (!rejection) co_return;
@@ -147,15 +136,16 @@ boost::asio::awaitable<void> streaming_writer::store_valid_events() {
 }
 
 /// Returns false if a concurrent attempt has stored another batch under the same key.
-boost::asio::awaitable<bool> streaming_writer::store_batch(store::append_request batch) {
+boost::asio::awaitable<bool>
+streaming_writer::store_batch(store::append_request batch, schema_verdict verdict) {
     // The writer of a pipe cannot repeat its input, so a full queue only delays it.
     const auto deadline = request_.deadline();
     for (;;) {
-        reauthorize(request_);
-        if (must_wait_for_revocations(request_)) co_await wait_for_revocations(request_);
         try {
             auto attempt = batch;
-            auto publishing = request_.shard.publisher.publish(std::move(attempt));
+            auto publishing = admission_.publish(
+                std::move(attempt), std::span(lines_).first(batch.events.size()), verdict
+            );
             const auto outcome = co_await std::move(publishing);
             if (!batch.events.empty()) mark_stored(outcome.first, outcome.last, outcome.replayed);
             co_return true;
@@ -165,8 +155,13 @@ boost::asio::awaitable<bool> streaming_writer::store_batch(store::append_request
             if (error.which() != store::errc::busy || std::chrono::steady_clock::now() >= deadline)
                 throw;
         }
-        co_await pause_publishing(request_);
+        co_await pause();
     }
+}
+
+boost::asio::awaitable<void> streaming_writer::pause() {
+    co_await request_.shard.hub.pause(std::chrono::milliseconds(50));
+    admission_.check_client(options_.stream);
 }
 
 void streaming_writer::mark_stored(store::offset_t first, store::offset_t last, bool is_skipped) {

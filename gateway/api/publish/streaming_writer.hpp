@@ -5,7 +5,7 @@
 // The idempotency key of a batch is the request's key plus the number of events before the batch. A
 // retry looks up each key in turn, and so repeats the batches of earlier attempts exactly.
 
-#include "api/exchange/exchange.hpp"
+#include "api/publish/write_admission.hpp"
 #include "retention/leases.hpp"
 #include "store/engine.hpp"
 
@@ -55,10 +55,12 @@ private:
     boost::asio::awaitable<void> find_earlier_batch();
     [[nodiscard]] bool skip_earlier_batch();
     boost::asio::awaitable<void> store_valid_events();
-    boost::asio::awaitable<bool> store_batch(store::append_request batch);
+    boost::asio::awaitable<bool> store_batch(store::append_request batch, schema_verdict verdict);
+    boost::asio::awaitable<void> pause();
     void mark_stored(store::offset_t first, store::offset_t last, bool is_skipped);
 
     exchange& request_;
+    write_admission admission_{request_};
     store::append_request options_;
     std::vector<store::new_event> events_;
     std::vector<std::size_t> lines_; // The line number of each of events_.

@@ -1,97 +1,11 @@
 #include "api/read/live_read.hpp"
 
-#include "api/exchange/revocation_wait.hpp"
-#include "api/http/problem.hpp"
-#include "api/read/filtered_reads.hpp"
-#include "api/read/mirror_wait.hpp"
-#include "api/read/mistaken_comparison.hpp"
-#include "api/read/replica_wait.hpp"
-#include "api/read/saved_positions.hpp"
-#include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
 namespace streamld::api {
 
 namespace {
-
-boost::asio::awaitable<opening>
-open_stream(shard_services& shard, const subscribe_request& request, wire_format format) {
-    const bool is_range = has_fixed_end(request.kind);
-    // This precedes all reads, so that a page without the repair's events is still marked as stale.
-    const bool is_stale = shard.hub.stale.has(request.stream);
-    read_notice notice;
-    open_request wanted{
-        .stream = request.stream,
-        .start = request.start,
-        .epoch = request.epoch,
-        .key = request.view.only_key(),
-        .format = {format, request.view},
-        .latest_through = request.latest_through,
-        .kind = request.kind,
-        .page_size = request.page_size,
-        .is_strict = request.is_strict,
-        .allows_lost_rows = request.allows_lost_rows};
-    offset_t through = request.through.value_or(store::offset_max);
-    // The store can only count back from the head, and only all events or those of one key.
-    const bool needs_search = request.through || !request.view.is_simple();
-    if (request.start.kind == store::start_kind::last && needs_search) {
-        const search_cursor last =
-            request.search.value_or(search_cursor{request.start.value, through});
-        const auto matches =
-            co_await locate_last_matches(shard.hub, request.stream, request.view, last);
-        wanted.start = {store::start_kind::after, matches.after};
-        through = std::min(through, matches.head);
-        notice = matches.notice;
-    }
-    if (is_range) wanted.through = through;
-    // A range or a page does not wait for a mirror.
-    const bool may_wait = !is_range && shard.hub.limits().mirrored.has(request.stream);
-    auto start = may_wait ? open_copy(shard.hub, std::move(wanted))
-                          : streamld::open_stream(shard.hub, std::move(wanted));
-    opening found = co_await std::move(start);
-    notice.add(found.notice);
-    notice.add_if(is_stale, omission::stale);
-    found.notice = notice;
-    if (is_range && !found.bounds.exists)
-        throw problem(
-            kind::unknown_stream,
-            request.stream.find('*') != std::string::npos
-                ? "the stream does not exist, and a * in its name is taken literally; for a "
-                  "pattern, use /events?match=PATTERN"
-                : "the stream does not exist; check the name, or subscribe to wait for its first "
-                  "event"
-        );
-    co_return found;
-}
-
-boost::asio::awaitable<pattern_opening> open_pattern(
-    shard_services& shard,
-    const access& rights,
-    const subscribe_request& request,
-    wire_format format
-) {
-    pattern_start start{request.pattern->after, request.start, request.is_from_latest()};
-    start.granted = granted_streams(rights.allowed(), request);
-    start.search = request.search;
-    const std::string& consumer = request.start.consumer;
-    if (!consumer.empty()) {
-        // With less than the whole pattern, the consumer would skip the events of other streams.
-        rights.require(auth::right::subscribe, request.name());
-        rights.require_consumer(request.name(), consumer);
-    }
-    if (!consumer.empty() && !start.after) {
-        const std::string pattern = consumer_pattern(request.pattern->names);
-        read_queue& queue = shard.hub.queue;
-        const auto saved = co_await queue.run(queue.deadline(), load_position, pattern, consumer);
-        start.after = parse_position(saved).value_or(journal_position());
-    }
-    const feed_key feed{request.pattern->names, format, request.view};
-    const bool is_stale = shard.hub.stale.has_any(feed.pattern, start.granted);
-    pattern_opening found = co_await shard.feeds.open(feed, std::move(start));
-    found.notice.add_if(is_stale, omission::stale);
-    co_return found;
-}
 
 std::unique_ptr<subscription>
 make_subscription(hub& shard_hub, const live_client& client, opened_read& opened, sink& output) {
@@ -108,43 +22,6 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
 }
 
 } // namespace
-
-name_set_ptr granted_streams(const auth::grant_ptr& token, const subscribe_request& request) {
-    if (!token) return nullptr; // Only an open gateway starts a read without one.
-    return narrow_grant(token->patterns(&auth::permissions::subscribe), request.name());
-}
-
-std::optional<read_signal> opened_read::gap() const {
-    if (pattern.verdict == store::verdict::resolvable) return stream.gap;
-    return pattern_gap(request.name(), pattern.verdict);
-}
-
-read_signal opened_read::signal_at_start(signal_kind kind) const {
-    if (!request.pattern) return {kind, request.stream, stream.after};
-    return {.kind = kind, .pattern = request.name(), .position = position_text(pattern.from)};
-}
-
-boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard, const access& rights, subscribe_request request, wire_format format
-) {
-    const bool is_range = has_fixed_end(request.kind);
-    // A page has waited before it reserved its memory.
-    if (is_replica(shard) && request.kind != read_kind::page) {
-        co_await await_start(shard, request, is_range);
-        if (request.pattern && is_range)
-            co_await await_loss_signals(shard, request.pattern->names.prefix);
-    }
-    if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
-    opened_read opened{std::move(request)};
-    if (opened.request.pattern)
-        opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
-    else
-        opened.stream = co_await open_stream(shard, opened.request, format);
-    if (const auto gap = opened.gap()) shard.counters.gap_told(reason_of(gap->reason));
-    // Even without events, the result reveals the stream's head or a gap.
-    if (must_wait_for_revocations(rights)) co_await wait_for_revocations(shard, rights);
-    co_return opened;
-}
 
 live_read::live_read(
     shard_services& shard, const live_client& client, opened_read opened, sink& output

@@ -61,17 +61,12 @@ bool includes_position(const journal_position& head, journal_position position) 
            std::max(position.place.entry, position.began) <= head.place.entry;
 }
 
-awaitable<store::journal_page>
-read_journal_head(shard_services& shard, store::journal_request request) {
-    request.entries_max = 0;
-    read_queue& queue = shard.hub.queue;
-    return queue.run(queue.deadline(), &store::engine::read_journal, std::move(request));
-}
-
 awaitable<bool> has_replayed_position(shard_services& shard, const journal_position& position) {
     if (includes_position(shard.feeds.position(), position)) co_return true;
-    const store::journal_request all_streams;
-    const auto journal = co_await read_journal_head(shard, all_streams);
+    const store::journal_request only_head{.entries_max = 0};
+    read_queue& queue = shard.hub.queue;
+    const auto journal =
+        co_await queue.run(queue.deadline(), &store::engine::read_journal, only_head);
     const journal_position head{journal.epoch, {journal.head}, 0, store::origins_of(journal)};
     co_return includes_position(head, position);
 }
@@ -94,38 +89,17 @@ awaitable<void> await_position(
     co_await await_replay(shard, requested_at, has_arrived);
 }
 
-awaitable<void>
-await_start(shard_services& shard, const subscribe_request& request, bool must_exist) {
+awaitable<void> await_start(shard_services& shard, const subscribe_request& request) {
     if (request.pattern)
         return await_position(
             shard, request.pattern->after.value_or(journal_position()), request.received_at
         );
-    expected_stream expected{request.stream, 0, request.epoch, must_exist, request.received_at};
-    if (request.start.kind == store::start_kind::after && !request.is_from_latest())
-        expected.head = std::max(request.start.value, request.latest_through.value_or(0));
     // A backward page would leave a hole if the standby lacked the events just before its end.
-    if (request.through) expected.head = *request.through;
-    return await_stream(shard, std::move(expected));
-}
-
-awaitable<void> await_loss_signals(shard_services& shard, std::string prefix) {
-    constexpr std::chrono::milliseconds pause{100};
-    const auto deadline = std::chrono::steady_clock::now() + shard.hub.limits().replica.wait;
-    store::journal_request request{
-        .prefix = std::move(prefix), .unplaced_loss_max = store::offset_max};
-    for (;;) {
-        const auto journal = co_await read_journal_head(shard, request);
-        if (journal.unplaced_loss == 0) co_return;
-        // Later entries are ignored, so that continuous trimming cannot starve the read.
-        request.unplaced_loss_max = journal.unplaced_loss;
-        if (shard.hub.is_draining()) throw store::error(store::errc::closed);
-        if (std::chrono::steady_clock::now() >= deadline)
-            throw store::error(
-                store::errc::unavailable,
-                "this read replica has not received the pattern position of a deletion or trim"
-            );
-        co_await shard.hub.pause(pause);
-    }
+    const store::offset_t head = request.through.value_or(request.known_head());
+    return await_stream(
+        shard,
+        {request.stream, head, request.epoch, has_fixed_end(request.kind), request.received_at}
+    );
 }
 
 } // namespace streamld::api

@@ -36,11 +36,6 @@ boost::asio::awaitable<void> await_position(
 
 /// Waits for the cursor, epoch or pattern position of a read. A subscription can begin before its
 /// stream exists, but a page cannot.
-boost::asio::awaitable<void>
-await_start(shard_services& shard, const subscribe_request& request, bool must_exist);
-
-/// Waits until the deletions and trims that the standby has replayed under `prefix` have positions.
-/// Until then, a read that ends at the journal's head would omit their events without a gap signal.
-boost::asio::awaitable<void> await_loss_signals(shard_services& shard, std::string prefix);
+boost::asio::awaitable<void> await_start(shard_services& shard, const subscribe_request& request);
 
 } // namespace streamld::api

@@ -11,6 +11,7 @@
 #include "hub/view.hpp"
 #include "store/engine.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <span>
@@ -40,6 +41,13 @@ struct subscribe_request {
     std::optional<search_cursor> search; // Continues the search for `last`.
     bool is_strict = false;              // See open_request for these two.
     bool allows_lost_rows = false;
+    bool waits_for_mirror = false; // Even if it is a range or a page.
+
+    /// The newest event that the client knows to exist, or 0.
+    [[nodiscard]] store::offset_t known_head() const noexcept {
+        if (start.kind != store::start_kind::after || is_from_latest()) return 0;
+        return std::max(start.value, latest_through.value_or(0));
+    }
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;

@@ -99,13 +99,15 @@ struct shard_services {
     read_queue writer_reads{shared.service_engine, turn, counters, hub.limits()};
     scan_scheduler scans;
     pattern_feeds feeds{hub, shared.journal};
-    streamld::publisher publisher{
-        shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};
     open_connections connections;
     live_readers readers{shared.last_reader_id};
     nursery sessions{turn, log::failed_jobs_of("app")};
     api::client_log client_log{watchdog};
     auth::host_memo hosts;
+
+private:
+    friend class write_admission;
+    publisher publisher_{shared.engine, counters, shared.limits.waiting, settings.store_timeout};
 };
 
 } // namespace streamld::api

@@ -130,10 +130,8 @@ answer_t answer_replication(exchange& request) {
         identify(request, resumes ? ticket_rule::resumed_websocket : ticket_rule::websocket);
     if (rights.is_anonymous() && !covers_all(rights, asked)) rights = access(nullptr);
     if (rights.is_known())
-        for (const subscribe_request& one : asked) {
-            rights.require(auth::right::subscribe, one.stream);
-            rights.require_consumer(one.stream, one.start.consumer);
-        }
+        for (const subscribe_request& one : asked)
+            require_read_permission(rights, one);
     rights.take_seat();
     const bool is_jsonld = subprotocol == "streamld.ld+json";
     websocket_start start;

@@ -6,7 +6,7 @@
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
-#include "api/publish/validate_and_publish.hpp"
+#include "api/publish/write_admission.hpp"
 #include "api/read/saved_positions.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
@@ -253,8 +253,7 @@ void websocket_session::end_subscription(const subscribe_request& named, ending 
 
 boost::asio::awaitable<void>
 websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
-    rights_.require(auth::right::subscribe, asked.stream);
-    rights_.require_consumer(asked.stream, asked.start.consumer);
+    require_read_permission(rights_, asked); // A refused request must not end the earlier one.
     end_subscription(asked, ending::replaced);
     if (subscriptions_.entries().size() >= shard_.settings.subscriptions_per_connection_max)
         throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
@@ -321,7 +320,6 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
 boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
     store::append_request request =
         message.to_append_request(*names_, shard_.settings.payload_bytes_max);
-    rights_.require(auth::right::publish, request.stream);
     meter_publish(shard_, rights_, client_);
     const bool is_leased = message.is_until_disconnect();
     std::string ref_json{message.ref_json()};
@@ -358,8 +356,10 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     std::optional<std::string> key;
     if (lease_ && !request.events.empty()) key = request.events.front().key;
     std::optional<problem> fault;
+    write_admission admission(shard_, rights_);
     try {
-        const auto stored = co_await validate_and_publish(shard_, std::move(request));
+        auto publishing = admission.publish(std::move(request));
+        const auto stored = co_await std::move(publishing);
         if (key && is_leased) {
             lease_->hold(stream, *key);
             // The keeper may have seen the event before the key was held.

@@ -11,8 +11,6 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
     websocket_start start;
     for (subscribe_request& request : requests) {
         try {
-            rights.require(auth::right::subscribe, request.stream);
-            rights.require_consumer(request.stream, request.start.consumer);
             opened_read opened = co_await open_read(shard, rights, std::move(request), format);
             start.subscriptions.emplace_back(std::move(opened));
         } catch (const problem& rejection) {

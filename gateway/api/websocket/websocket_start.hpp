@@ -4,7 +4,7 @@
 
 #include "api/exchange/access.hpp"
 #include "api/http/problem.hpp"
-#include "api/read/live_read.hpp"
+#include "api/read/open_read.hpp"
 
 #include <variant>
 #include <vector>

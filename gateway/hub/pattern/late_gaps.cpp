@@ -36,4 +36,26 @@ read_late_gaps(store::engine& log, const hub_limits& limits, slice_request wante
     co_return gaps;
 }
 
+boost::asio::awaitable<void> await_loss_signals(hub& owner, std::string prefix) {
+    const auto deadline = std::chrono::steady_clock::now() + owner.limits().replica.wait;
+    store::journal_request request;
+    request.prefix = std::move(prefix);
+    request.entries_max = 0;
+    request.unplaced_loss_max = store::offset_max;
+    for (;;) {
+        const auto journal =
+            co_await owner.queue.run(owner.queue.deadline(), &store::engine::read_journal, request);
+        if (journal.unplaced_loss == 0) co_return;
+        // Later entries are ignored, so that continuous trimming cannot starve the read.
+        request.unplaced_loss_max = journal.unplaced_loss;
+        if (owner.is_draining()) throw store::error(store::errc::closed);
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw store::error(
+                store::errc::unavailable,
+                "this read replica has not received the pattern position of a deletion or trim"
+            );
+        co_await owner.pause(std::chrono::milliseconds(100));
+    }
+}
+
 } // namespace streamld

@@ -1,5 +1,7 @@
 #include "hub/pattern/pattern_subscription.hpp"
 
+#include "hub/pattern/late_gaps.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -139,6 +141,8 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_late_gaps() {
     const name_set_ptr granted = granted_;
+    if (has_fixed_end(kind_) && hub_.limits().replica.is_enabled)
+        co_await await_loss_signals(hub_, feed_->key.pattern.prefix);
     auto gaps = co_await feed_->owner->late_gaps(feed_, position_, granted);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     for (read_signal& gap : gaps) {

@@ -34,8 +34,7 @@ hub_limits choose_limits(choices& how) {
 shard::shard(shard_links& links, const hub_limits& limits, std::string called)
     : name(std::move(called)), engine(links.engine), work(loop.get_executor()),
       shard_hub(engine, links.all_shards, shard_turn, counters, limits),
-      feeds(shard_hub, links.journal),
-      publishes(engine, counters, links.waiting, links.is_draining, store_timeout),
+      feeds(shard_hub, links.journal), publishes(engine, counters, links.waiting, store_timeout),
       sessions(shard_turn, log::failed_jobs_of("simulation")) {}
 
 gateway::gateway(trace& seen, store::engine& log, choices limits) : trace_(seen), links_{log} {
