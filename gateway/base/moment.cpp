@@ -167,7 +167,7 @@ bool is_compact_date(double number) noexcept {
 /// The magnitude determines the unit. The small addends compensate for floating-point errors.
 std::optional<std::int64_t> unix_time_ms(double number) noexcept {
     const double size = std::abs(number);
-    if ((size >= 1e16 && size < 1e17) || size >= 1e19) return std::nullopt;
+    if ((size >= 1e16 && size <= 1e17) || size >= 1e19) return std::nullopt;
     const double time_ms = size < 1e11            ? number * 1000 + 0.5
                            : size < year_10000_ms ? number + 0.5
                                                   : number / (size < 1e16 ? 1e3 : 1e6) + 0.0005;

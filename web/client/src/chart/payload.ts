@@ -66,7 +66,7 @@ export function timeOf(value: unknown, pointer = ""): number | undefined {
 /** The magnitude determines the unit. The small addends compensate for floating-point errors. */
 function unixTimeMs(number: number): number | undefined {
   const size = Math.abs(number);
-  if ((size >= 1e16 && size < 1e17) || size >= 1e19) return undefined;
+  if ((size >= 1e16 && size <= 1e17) || size >= 1e19) return undefined;
   const ms =
     size < year10000Ms
       ? number * (size < 1e11 ? 1000 : 1) + 0.5
