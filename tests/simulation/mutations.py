@@ -77,7 +77,7 @@ MUTATIONS = [
     Mutation("repair-not-awaited", "subscription.cpp",
              "has_reached(*repair_end_) ?", "true ?"),
     Mutation("repair-wakes-nobody", "next_step.cpp",
-             "|| state.stale == staleness::repair_located", ""),
+             "state.stale == staleness::repair_located;", "false;"),
     Mutation("stale-wakes-nobody", "stale_streams.cpp",
              "has(tail.stream()) != is_stale_in(*previous, tail.stream())", "false"),
 ]
