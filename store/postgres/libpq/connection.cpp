@@ -204,6 +204,10 @@ bool connection::may_close() const noexcept {
     return pipeline_->may_close();
 }
 
+bool connection::has_large_buffers() const noexcept {
+    return pipeline_->has_large_buffers();
+}
+
 bool connection::is_in_transaction() const noexcept {
     return pipeline_->is_in_transaction();
 }

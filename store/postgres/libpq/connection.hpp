@@ -95,6 +95,9 @@ public:
     /// by now. A commit can wait for a standby indefinitely.
     [[nodiscard]] bool may_close() const noexcept;
 
+    /// libpq's buffers grow to the largest statement and row, and only closing frees them.
+    [[nodiscard]] bool has_large_buffers() const noexcept;
+
     [[nodiscard]] bool is_in_transaction() const noexcept;
     [[nodiscard]] int backend_pid() const noexcept;
 

@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 
+#include <numeric>
 #include <poll.h>
 #include <string_view>
 #include <utility>
@@ -68,6 +69,7 @@ void pipeline::send(const query& next) {
         lengths.push_back(static_cast<int>(each.bytes.size()));
         formats.push_back(each.is_binary ? 1 : 0);
     }
+    note_message(std::accumulate(lengths.begin(), lengths.end(), std::size_t{0}));
     const auto count = static_cast<int>(values.size());
     const auto format = static_cast<int>(next.format());
     const auto prepared = prepared_names_.find(next.sql());
@@ -147,6 +149,8 @@ void pipeline::take_answers(answers& to) {
     while (!to.is_complete && !is_broken() && nulls < 2 && PQisBusy(raw_.get()) == 0) {
         PGresult* next = PQgetResult(raw_.get());
         nulls = next == nullptr ? nulls + 1 : 0;
+        if (const int rows = PQntuples(next); rows > 0)
+            note_message(PQresultMemorySize(next) / static_cast<std::size_t>(rows));
         if (next != nullptr)
             take(next, to);
         else if (PQpipelineStatus(raw_.get()) == PQ_PIPELINE_OFF) // The end of a script.

@@ -10,6 +10,7 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -80,6 +81,9 @@ public:
 
     [[nodiscard]] bool is_overdue() const noexcept { return overdue_until_.has_value(); }
 
+    /// See connection::has_large_buffers().
+    [[nodiscard]] bool has_large_buffers() const noexcept { return largest_message_ > 2 << 20; }
+
     /// See connection::may_close().
     [[nodiscard]] bool may_close() const noexcept;
 
@@ -95,6 +99,10 @@ public:
     [[nodiscard]] int server_version() const noexcept { return server_version_; }
 
 private:
+    void note_message(std::size_t bytes) noexcept {
+        largest_message_ = std::max(largest_message_, bytes);
+    }
+
     static void on_notice(void* self, const pg_result* notice);
     void send(const query& next);
     void require_sent(int status);
@@ -116,6 +124,7 @@ private:
     std::optional<deadline_t> overdue_until_;
     bool is_preparing_ = true;
     bool is_unconfirmed_ = false;
+    std::size_t largest_message_ = 0;
 };
 
 } // namespace streamld::store::postgres

@@ -233,6 +233,12 @@ void pool::take_back(entry returned) noexcept {
         overdue_.push_back(std::move(returned));
         return;
     }
+    if (returned.db && returned.db->has_large_buffers() && !returned.large_buffers_permit) {
+        if (large_buffers_permit_.expired())
+            large_buffers_permit_ = returned.large_buffers_permit = std::make_shared<bool>();
+        else
+            returned.db.reset();
+    }
     if (returned.db && returned.generation == generation_ && !returned.db->is_in_transaction())
         idle_.push_back(std::move(returned));
     release(kind);

@@ -81,6 +81,7 @@ private:
         deadline_t returned_at{};
         bool is_new = true;      // It has not passed an admission yet.
         bool is_working = false; // acquire() has returned it.
+        std::shared_ptr<bool> large_buffers_permit = {};
     };
 
     std::shared_ptr<pool*> owner_; // Points to null once the pool is gone.
@@ -164,10 +165,11 @@ private:
     static constexpr std::size_t workloads = static_cast<std::size_t>(workload::upkeep) + 1;
     std::array<workload_state, workloads> workloads_;
     std::uint64_t turns_ = 0;
-    std::size_t in_use_ = 0;  // Leased, being opened or overdue.
-    std::size_t reading_ = 0; // Leases that acquire() has returned for reads,
-    std::size_t writing_ = 0; // and for writes.
-    std::vector<entry> idle_; // In the order of their return.
+    std::size_t in_use_ = 0;                   // Leased, being opened or overdue.
+    std::size_t reading_ = 0;                  // Leases that acquire() has returned for reads,
+    std::size_t writing_ = 0;                  // and for writes.
+    std::vector<entry> idle_;                  // In the order of their return.
+    std::weak_ptr<bool> large_buffers_permit_; // Only one connection may keep them.
     std::vector<entry> overdue_;
     stalled_logins stalled_;
     std::atomic<std::size_t> open_{0};
