@@ -2,6 +2,7 @@
 
 #include "api/admission.hpp"
 #include "api/exchange/key_wait.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
@@ -58,9 +59,20 @@ bool is_publish_attempt(const exchange& request) {
     return true;
 }
 
+/// Monitoring and the dashboard's files do not depend on the memory budget. The margin is for the
+/// fields around events that needed no reservation.
+bool needs_reservation(const route& row, const net::response& answer) {
+    return answer.body.size() > 2 * net::small_bytes_max && row.method == "GET" &&
+           row.needed != auth::right::public_ && row.needed != auth::right::monitor;
+}
+
+[[gnu::noinline]] boost::asio::awaitable<bool>
+retry_with_memory(exchange& request, std::size_t bytes);
+
 /// From the head that was read to its answer. True: go on with the next head.
 [[gnu::flatten]] boost::asio::awaitable<bool> answer_request(exchange& request) {
     auth::pending_fetch fetch;
+    std::size_t missing_bytes = 0;
     try {
         auto admitted = admit(request);
         if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
@@ -68,6 +80,8 @@ bool is_publish_attempt(const exchange& request) {
         if (request.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
         auto answer = co_await admitted.row->answer(request);
+        if (answer && needs_reservation(*admitted.row, *answer))
+            require_response_memory(request, answer->body.size());
         // An outage may have delayed the read.
         if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
             co_await wait_for_revocations(request);
@@ -75,11 +89,28 @@ bool is_publish_attempt(const exchange& request) {
         co_return request.http && !request.http->is_streaming();
     } catch (const keys_pending& pending) {
         fetch = pending.fetch;
+    } catch (const memory_needed& needed) {
+        missing_bytes = needed.bytes;
     } catch (...) {
         co_return send_response(request, answer_to(request, std::current_exception()));
     }
+    if (missing_bytes > 0) co_return co_await retry_with_memory(request, missing_bytes);
     co_await wait_for_keys(request.shard, std::move(fetch));
     request.has_waited_for_keys = true;
+    request.common_headers.clear();
+    co_return co_await answer_request(request);
+}
+
+boost::asio::awaitable<bool> retry_with_memory(exchange& request, std::size_t bytes) {
+    request.http->memory().release(); // Waiters that hold memory could block each other.
+    const bool has_memory = co_await request.http->reserve(net::memory_use::response, bytes, 0);
+    if (!has_memory) {
+        const problem refusal =
+            request.http->out().is_closed()
+                ? problem(kind::invalid_request, "the client has cancelled the request")
+                : memory_refusal(request);
+        co_return send_response(request, refusal.to_response());
+    }
     request.common_headers.clear();
     co_return co_await answer_request(request);
 }

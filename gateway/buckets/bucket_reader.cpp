@@ -88,6 +88,7 @@ awaitable<ending> bucket_reader::run(subscription& source) {
         if (!has_more) cached_.release();
         auto step = has_more ? take_step() : deliver_page(position_);
         ended = co_await std::move(step);
+        shard_.reserve_memory();
     }
     cached_.release();
     if (ended == ending::finished) co_await coarsen_stored();

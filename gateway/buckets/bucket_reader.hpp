@@ -31,6 +31,7 @@ public:
         watchdog& timers;
         summary_cache& cache;
         scan_scheduler::ticket& turn;
+        std::function<void()> reserve_memory; // Called after each step. It can throw.
     };
 
     /// See bucket_summary::merge() for `assumed_step_max_ms`.

@@ -2,6 +2,7 @@
 
 #include "auth/credentials.hpp"
 #include "base/ascii.hpp"
+#include "config/control_groups.hpp"
 #include "config/processors.hpp"
 #include "config/sources.hpp"
 #include "config/table.hpp"
@@ -195,6 +196,26 @@ void check_logins(const given_values& given, config_result& result) {
         result.faults.emplace_back("--user-header requires --trusted-proxy");
 }
 
+/// The default caches get a quarter of a memory limit, less what the store's own caches usually
+/// need.
+void fit_caches(const given_values& given, config& to) {
+    constexpr std::uint64_t store_bytes = std::uint64_t{32} << 20;
+    constexpr std::uint64_t tail_bytes_min = std::uint64_t{1} << 20;
+    const auto limit = memory_limit({});
+    if (!limit || given.contains("cache-size")) return;
+    // A shard's caches have up to four times the size of its tails, and the summaries twice that
+    // size.
+    const std::uint64_t share =
+        (std::max(*limit / 4, store_bytes) - store_bytes) / (4 * to.shards + 2);
+    hub_limits& hub = to.hub;
+    hub.tail_bytes_max = std::clamp<std::uint64_t>(
+        share / tail_bytes_min * tail_bytes_min, tail_bytes_min, hub.tail_bytes_max
+    );
+    hub.row_bytes_max = std::min(hub.row_bytes_max, hub.tail_bytes_max);
+    hub.readers_ahead_max =
+        std::clamp<long>(static_cast<long>(hub.tail_bytes_max >> 22), 1, hub.readers_ahead_max);
+}
+
 config_result interpret(const source_result& given) {
     config_result result;
     result.value = default_config();
@@ -211,6 +232,7 @@ config_result interpret(const source_result& given) {
     check_logins(given.values, result);
     take_inherited_sockets(result);
     apply_read_only(given.values, result.value);
+    fit_caches(given.values, result.value);
     auto& mirrored = result.value.hub.mirrored.patterns;
     if (!result.value.mirror.upstream.empty() && mirrored.empty()) mirrored.emplace_back("*");
     result.value.api.is_loopback =

@@ -2,7 +2,9 @@
 // Where the limits of this process' container stand: the folders of its control groups, v1 and v2.
 // Any thread.
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -17,5 +19,8 @@ struct control_groups {
     /// often sees its own group as the root, whatever the list says.
     [[nodiscard]] std::vector<std::filesystem::path> folders_of(std::string_view controller) const;
 };
+
+/// The lowest memory limit of these groups in bytes, if there is one.
+[[nodiscard]] std::optional<std::uint64_t> memory_limit(const control_groups& groups);
 
 } // namespace streamld::app

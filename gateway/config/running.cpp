@@ -57,7 +57,8 @@ setting_group running_settings() {
                 "How much memory each shard uses to cache the newest events of streams that have "
                 "subscribers. Patterns have a separate cache of half this size. A subscriber that "
                 "falls behind the cache reads from the store. The summaries of buckets can use "
-                "twice this size for all shards together.",
+                "twice this size for all shards together. Under a low memory limit, the default is "
+                "smaller.",
                 {std::size_t{1} << 20, std::size_t{1} << 30},
                 [](auto& all) -> auto& { return all.hub.tail_bytes_max; }
             ),

@@ -1,8 +1,10 @@
 #pragma once
-// The sinks that collect a page of at most `limit` events and about `bytes_max`. Single thread.
+// The sinks that collect a page of at most `limit` events and about `bytes_max`. A page
+// also ends before an event for which it cannot reserve memory. Single thread.
 
 #include "hub/pattern/feed_block.hpp"
 #include "hub/sink.hpp"
+#include "net/memory_budget.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -14,7 +16,11 @@ namespace streamld {
 
 class page_sink final : public sink {
 public:
-    page_sink(std::size_t limit, std::size_t bytes_max) : limit_(limit), bytes_max_(bytes_max) {}
+    page_sink(std::size_t limit, std::size_t bytes_max, net::memory_reservation& memory)
+        : limit_(limit), bytes_max_(bytes_max), memory_(memory) {}
+
+    /// The size for which there was no memory, or 0.
+    [[nodiscard]] std::size_t refused_bytes() const noexcept { return refused_bytes_; }
 
     [[nodiscard]] bool wants_more() const noexcept override {
         return !is_full() && items_.size() < bytes_max_ && !staleness_change_;
@@ -55,6 +61,8 @@ public:
 private:
     std::size_t limit_;
     std::size_t bytes_max_;
+    net::memory_reservation& memory_;
+    std::size_t refused_bytes_ = 0;
     std::string items_; // EventEnvelopes joined by commas.
     std::size_t count_ = 0;
     bool was_caught_up_ = false;
@@ -69,9 +77,20 @@ private:
 class pattern_page_sink final : public sink {
 public:
     /// CloudEvents and WebSocket messages have their signals among the events.
-    pattern_page_sink(std::size_t limit, std::size_t bytes_max, wire_format format) noexcept
-        : limit_(limit), bytes_max_(bytes_max), has_messages_(format.how == framing::websocket),
+    pattern_page_sink(
+        std::size_t limit,
+        std::size_t bytes_max,
+        wire_format format,
+        net::memory_reservation& memory
+    ) noexcept
+        : limit_(limit), bytes_max_(bytes_max), memory_(memory),
+          has_messages_(format.how == framing::websocket),
           is_one_list_(has_messages_ || format.is_cloud_event()) {}
+
+    /// The size for which there was no memory, or 0.
+    [[nodiscard]] std::size_t refused_bytes() const noexcept { return refused_bytes_; }
+
+    [[nodiscard]] bool is_empty() const noexcept { return streams_.empty(); }
 
     /// A full page still looks for the next item, because without one it has caught up.
     [[nodiscard]] bool wants_more() const noexcept override { return !has_refused_item_; }
@@ -104,6 +123,8 @@ private:
 
     std::size_t limit_;
     std::size_t bytes_max_;
+    net::memory_reservation& memory_;
+    std::size_t refused_bytes_ = 0;
     list events_;
     list signals_;
     std::set<std::string> streams_;

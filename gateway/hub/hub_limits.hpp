@@ -27,6 +27,7 @@ struct hub_limits {
     std::chrono::milliseconds outage_patience{60'000};
     std::size_t reads_max = 64;        // Reads under way; more wait their turn.
     std::size_t backlog_pages_max = 8; // See pattern/payload_demand.
+    long readers_ahead_max = 4;        // See reads/read_ahead.
     // The keys that all filters together remember for removals.
     std::size_t row_bytes_max = std::size_t{8} << 20;
     mirrored_streams mirrored = {};

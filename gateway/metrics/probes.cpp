@@ -27,7 +27,7 @@ constexpr std::array<std::string_view, ending_count> endings{
     "reconfigured"};
 constexpr std::array<std::string_view, gap_reason_count> gap_reasons{"trimmed", "ahead", "epoch"};
 constexpr std::array<std::string_view, limit_count> limits{
-    "connections", "connections_per_address", "subscriptions", "publish_rate"};
+    "connections", "connections_per_address", "subscriptions", "publish_rate", "memory"};
 
 } // namespace
 

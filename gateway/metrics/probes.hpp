@@ -74,8 +74,8 @@ enum class gap_reason { trimmed, ahead, epoch };
 inline constexpr std::size_t gap_reason_count = 3;
 
 /// What an operator limits, and a client is refused for (429).
-enum class limit { connections, connections_per_address, subscriptions, publish_rate };
-inline constexpr std::size_t limit_count = 4;
+enum class limit { connections, connections_per_address, subscriptions, publish_rate, memory };
+inline constexpr std::size_t limit_count = 5;
 
 /// See docs/reference/http2.md.
 enum class http2_limit {

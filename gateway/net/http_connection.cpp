@@ -42,7 +42,7 @@ auto yield_to(asio::io_context& loop) {
 } // namespace
 
 http_connection::http_connection(tcp::socket socket, const connection_context& context)
-    : link_(std::make_unique<wire>(std::move(socket), context)) {}
+    : http_stream(context.memory), link_(std::make_unique<wire>(std::move(socket), context)) {}
 
 http_connection::~http_connection() {
     if (watching_) *watching_ = nullptr;
@@ -56,6 +56,7 @@ http_connection::~http_connection() {
     heard_->head_text.clear();
     free_text(heard_->body);
     heard_->parts.reset();
+    memory_.release();
     has_read_body_ = false;
 }
 
@@ -185,6 +186,7 @@ head_state http_connection::take_head(std::size_t head_bytes) {
 }
 
 [[gnu::flatten]] bool http_connection::take_arrived_body(std::size_t bytes_max) {
+    if (has_read_body_) return true;
     const auto bytes = heard_->head.has_body ? heard_->head.content_length : 0;
     if (!bytes || *bytes > std::min(bytes_max, input_.size())) return false;
     heard_->body = std::string(input_.data(), static_cast<std::size_t>(*bytes));
@@ -198,16 +200,29 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
     if (heard_->head.content_length && *heard_->head.content_length > bytes_max) {
         co_return body_state::too_large;
     }
+    const auto length = static_cast<std::size_t>(heard_->head.content_length.value_or(0));
+    if (length > small_bytes_max && memory_.budget() != nullptr) {
+        const bool has_memory = co_await reserve(memory_use::request, length, 0);
+        if (!has_memory) co_return body_state::no_memory;
+        heard_->body.reserve(length);
+    }
     send_continue();
     body_end_ = wire::clock::now() + body_timeouts_max * limits().body_timeout;
-    auto reading = heard_->head.content_length
-                       ? read_sized_body(static_cast<std::size_t>(*heard_->head.content_length))
-                       : read_chunked_body(bytes_max);
+    auto reading =
+        heard_->head.content_length ? read_sized_body(length) : read_chunked_body(bytes_max);
     const auto outcome = co_await std::move(reading);
     link_->clear_deadline();
     has_read_body_ = outcome == body_state::ready;
     if (!has_read_body_) outlook_ = outlook::refused;
     co_return outcome;
+}
+
+asio::awaitable<bool>
+http_connection::reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) {
+    const auto gives_up = [this, since = wire::clock::now()](wire::clock::time_point now) {
+        return link_->out.is_closed() || now - since >= memory_.budget()->patience;
+    };
+    return memory_.reserve(use, bytes, bytes_max, link_->context, gives_up);
 }
 
 void http_connection::send_continue() {
@@ -288,6 +303,11 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
         if (progress == chunked_decoder::progress::done) co_return body_state::ready;
         if (progress == chunked_decoder::progress::malformed) co_return body_state::malformed;
         if (progress == chunked_decoder::progress::too_large) co_return body_state::too_large;
+        if (heard_->body.size() > small_bytes_max && memory_.budget() != nullptr) {
+            const bool has_memory =
+                co_await reserve(memory_use::request, heard_->body.size(), bytes_max);
+            if (!has_memory) co_return body_state::no_memory;
+        }
         const auto outcome = co_await receive_body(input_, scratch::bytes);
         if (outcome == wire::received::timed_out) co_return body_state::timed_out;
         if (outcome == wire::received::left) co_return body_state::cut;
@@ -319,7 +339,9 @@ bool http_connection::can_keep_alive() {
     std::string text = response_head(answer, framing, has_body ? answer.body : std::string_view());
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
-    link_->out.push(make_piece(std::move(text)));
+    const bool is_reserved = !memory_.is_empty();
+    if (is_reserved) free_text(heard_->body);
+    link_->out.push(is_reserved ? memory_.attach_to(std::move(text)) : make_piece(std::move(text)));
     if (framing.keeps_alive) return;
     phase_ = phase::ending;
     waits_since_ = wire::clock::now();

@@ -58,6 +58,9 @@ public:
 
     [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
 
+    boost::asio::awaitable<bool>
+    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) override;
+
     /// An unread request body closes the connection, unless it is small. Call read_head() next.
     void respond(response&& answer) override;
 

@@ -3,6 +3,7 @@
 // A response that outlives its handler takes ownership of the object. Single thread.
 
 #include "net/address_counts.hpp"
+#include "net/memory_budget.hpp"
 #include "net/request.hpp"
 #include "net/response.hpp"
 #include "net/stream_writer.hpp"
@@ -12,15 +13,18 @@
 
 namespace streamld::net {
 
-enum class body_state { ready, too_large, cut, malformed, timed_out };
+enum class body_state { ready, too_large, cut, malformed, timed_out, no_memory };
 enum class body_part { more, last, broken };
 
 class http_stream {
 public:
+    explicit http_stream(const memory_budget* budget) noexcept : memory_(budget) {}
+
     virtual ~http_stream() = default;
 
     [[nodiscard]] virtual const request& current() const noexcept = 0;
     /// Reads the whole request body into body(), after sending 100 Continue if that is expected.
+    /// It reserves the memory of a large body.
     virtual boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) = 0;
     /// The same without waiting. If it returns false, call read_body().
     [[nodiscard]] virtual bool take_arrived_body(std::size_t bytes_max) = 0;
@@ -33,12 +37,12 @@ public:
     /// For a handler that works for long before it responds. It can cost a system call.
     [[nodiscard]] virtual bool has_client_left() { return out().is_closed(); }
 
-    /// Reserves memory for a whole response of up to `bytes`, so that the concurrent requests of
-    /// one connection cannot fill the gateway's memory. If it returns false, await reserve().
-    [[nodiscard]] virtual bool try_reserve(std::size_t /*bytes*/) { return true; }
+    /// It covers the request's body until respond(), and then the response until it is sent.
+    [[nodiscard]] memory_reservation& memory() noexcept { return memory_; }
 
-    /// Waits until other requests have freed enough memory, or the client has left.
-    virtual boost::asio::awaitable<void> reserve(std::size_t /*bytes*/) { co_return; }
+    /// Waits for that memory. Returns false if the budget's patience ends or the client has left.
+    virtual boost::asio::awaitable<bool>
+    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) = 0;
 
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
     virtual void respond(response&& answer) = 0;
@@ -74,6 +78,9 @@ public:
     /// Frees the client's resources right after the response, because it exceeds a connection
     /// limit.
     virtual void turn_away() noexcept = 0;
+
+protected:
+    memory_reservation memory_;
 };
 
 } // namespace streamld::net

@@ -6,6 +6,7 @@
 #include "base/watchdog.hpp"
 #include "net/address_counts.hpp"
 #include "net/connection_limits.hpp"
+#include "net/memory_budget.hpp"
 #include "net/outbox.hpp"
 #include "net/peer_life.hpp"
 
@@ -35,6 +36,7 @@ struct connection_context {
     sender& shard_sender;
     const connection_limits& limits;
     const tls_identity* identity = nullptr; // Where clients speak TLS.
+    const memory_budget* memory = nullptr;  // Null if the gateway has no memory limit.
 };
 
 /// For reading without keeping a buffer ready: one a thread, never kept over an await.

@@ -74,6 +74,7 @@ gateway::gateway(
                                                                 return metrics_text(filter);
                                                             },
                                                     } {
+    services_.limits.memory = memory_.budget();
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
@@ -163,6 +164,7 @@ void gateway::set_limits(const config& now) {
     services_.limits.gate.set_bounds(bounds_of_connections(now.connections_max, descriptors_));
     services_.limits.by_address.set_limit(now.connections_per_address_max);
     services_.limits.rates.set_limit(now.publishes_per_second_max);
+    memory_.configure(now.api);
     services_.limits.waiting.most = now.waiting_publishes_max;
 }
 
@@ -199,7 +201,7 @@ std::string gateway::metrics_text(const metrics_filter& is_visible) const {
         "bucket_cache_bytes", "Memory used by the cached summaries of buckets.", summaries_.bytes()
     );
     return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
-           caches.take() + background_.metrics(is_visible);
+           caches.take() + memory_.metrics() + background_.metrics(is_visible);
 }
 
 } // namespace streamld::app

@@ -1,6 +1,5 @@
 #include "server/memory_limit.hpp"
 
-#include <algorithm>
 #include <fstream>
 #include <malloc.h>
 #include <unistd.h>
@@ -19,17 +18,6 @@ std::uint64_t own_bytes() {
 }
 
 } // namespace
-
-std::optional<std::uint64_t> memory_limit(const control_groups& groups) {
-    std::optional<std::uint64_t> least;
-    for (const std::filesystem::path& group : groups.folders_of("memory"))
-        for (const char* const name : {"memory.max", "memory.limit_in_bytes"}) {
-            std::uint64_t limit = 0; // `max` (v2) is no number.
-            if (std::ifstream{group / name} >> limit)
-                least = std::min(limit, least.value_or(limit));
-        }
-    return least;
-}
 
 void release_free_memory() {
 #ifdef __GLIBC__ // musl has no such call, and returns freed pages to the kernel by itself.

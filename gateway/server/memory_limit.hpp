@@ -4,13 +4,7 @@
 
 #include "config/control_groups.hpp"
 
-#include <cstdint>
-#include <optional>
-
 namespace streamld::app {
-
-/// The least of the limits that hold, in bytes. None: there is no limit.
-[[nodiscard]] std::optional<std::uint64_t> memory_limit(const control_groups& groups);
 
 /// Returns the pages that the allocator no longer uses to the kernel.
 void release_free_memory();

@@ -24,7 +24,13 @@ shard::shard(
       sender_(services_.turn, services_.counters, settings.is_batching_sends),
       acceptor_jobs_(services_.turn, log::failed_jobs_of("app")),
       plain_context_{
-          services_.turn, services_.watchdog, services_.counters, sender_, connection_limits_},
+          services_.turn,
+          services_.watchdog,
+          services_.counters,
+          sender_,
+          connection_limits_,
+          nullptr,
+          shared.limits.memory},
       port_context_(plain_context_),
       cache_expiry_(
           services_.watchdog,

@@ -171,10 +171,10 @@ export class Gateway {
     assert.doesNotMatch(this.stderr, /Sanitizer|runtime error:|Assertion .* failed|terminate called/, this.stderr);
   }
 
-  /** Resident memory in bytes. */
-  async rss() {
+  /** Resident memory in bytes. The field VmHWM has its peak. */
+  async rss(field = "VmRSS") {
     const status = await readFile(`/proc/${this.pid}/status`, "utf8");
-    return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)[1]) * 1024;
+    return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(status)[1]) * 1024;
   }
 
   /** Processor time used so far, in seconds. */

@@ -300,17 +300,18 @@ test("buffered_bytes: pages and large bodies wait for memory, but other requests
   await publishBatch(gateway, "large", Array(8).fill(`"${"x".repeat(1_000_000)}"`));
   const client = await openHttp2(t, gateway, { connectionWindow: int31Max });
   const requestPage = () => client.get(at("large", "/events"));
-  for (let page = 0; page < 17; page += 1) await requestPage().expect(200);
+  for (let page = 0; page < 16; page += 1) await requestPage().expect(200);
 
   const cancelled = requestPage();
   const page = requestPage();
+  await until(async () => (await metric(gateway, "streamld_http2_limits_total")) === 2, "two long waits");
   const batch = client.request(publishFields("batch", { "content-type": "application/json" }));
   const upload = client.upload(batch, `"${"x".repeat(200_000)}"`, END_STREAM);
   await until(async () => (await metric(gateway, "streamld_http2_limits_total")) === 3, "three long waits");
 
   await client.publish("small", "hello").expectResponse(201);
   await client.subscribe("small").expect(200);
-  await client.get(at("small", "/events?after=1&wait=0")).expectResponse(200);
+  await client.get(at("small", "/events")).expectResponse(200);
   assert.deepEqual([page.history, batch.history], [[], []]);
   client.send(reset(cancelled.id), reset(1), reset(3));
   await page.expect(200);

@@ -3,6 +3,7 @@
 #include "api/durable/wire.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/http/headers.hpp"
 #include "api/http/json_fault.hpp"
 #include "api/http/problem.hpp"
@@ -94,6 +95,7 @@ make_append(const exchange& request, const content_type& type, std::string body)
         append.events = messages_of(body, request.shard.settings);
     else
         append.events.emplace_back(std::move(body));
+    reserve_events(request, append.events.size());
     // Now, or it would fail the others of its commit.
     if (!append.events.empty()) store::require_valid(append);
     return append;

@@ -1,5 +1,6 @@
 #include "api/durable/reading.hpp"
 
+#include "api/exchange/memory.hpp"
 #include "api/read/bounded_read.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
@@ -11,13 +12,20 @@ namespace streamld::api::durable {
 namespace {
 
 struct part_sink final : sink {
-    explicit part_sink(const content_type& type) noexcept : content(type) {}
+    part_sink(const content_type& type, net::memory_reservation& reserved) noexcept
+        : content(type), memory(reserved) {}
 
     [[nodiscard]] bool wants_more() const noexcept override {
-        return content.bytes() < part_bytes_max;
+        return content.bytes() < part_bytes_max && refused_bytes == 0;
     }
 
-    void frames(const frame_slice& slice) override { content.add(slice.bytes()); }
+    void frames(const frame_slice& slice) override {
+        const std::size_t bytes = content.bytes() + slice.bytes().size();
+        if (!memory.try_reserve(net::memory_use::response, bytes)) refused_bytes = bytes;
+        if (refused_bytes > 0) return;
+        content.add(slice.bytes());
+        last = slice.last();
+    }
 
     void signal(const read_signal& signal) override {
         if (signal.kind == signal_kind::gap) found_gap = signal;
@@ -25,6 +33,9 @@ struct part_sink final : sink {
     }
 
     read_content content;
+    net::memory_reservation& memory;
+    std::size_t refused_bytes = 0;
+    offset_t last = 0;
     std::optional<read_signal> found_gap;
     bool has_ended = false;
 };
@@ -49,7 +60,7 @@ boost::asio::awaitable<read_part>
 collect_part(exchange& request, const read_start& start, opened_read opened) {
     const bool waits = opened.request.kind == read_kind::long_poll;
     read_part part{opened.stream.bounds};
-    part_sink output(start.state.type);
+    part_sink output(start.state.type, request.http->memory());
     bounded_read read(request, transport::longpoll, std::move(opened), output);
     const auto wait = request.shard.settings.heartbeat;
     const auto deadline = watchdog::clock::now() + std::min(wait, start.stay_max().value_or(wait));
@@ -58,7 +69,10 @@ collect_part(exchange& request, const read_start& start, opened_read opened) {
 
     if (output.found_gap) throw lost_place(output.found_gap->reason, output.found_gap->bounds);
     const auto& source = read.source<stream_subscription>();
-    part.through = source.position();
+    // A long-poll returns what it has, because a repeated `now` would skip the refused events.
+    if (output.refused_bytes > 0 && !waits) throw memory_needed(output.refused_bytes);
+    part.through =
+        output.refused_bytes > 0 ? std::max(start.after, output.last) : source.position();
     part.body = output.content.take();
     if (waits) {
         part.bounds.head = source.bounds().head;

@@ -151,8 +151,7 @@ answer_t read_stream(exchange& request) {
         wanted.kind = read_kind::long_poll;
     if (mode == read_mode::event_stream) wanted.kind = read_kind::live;
     const auto format = read_content(start.state.type).format();
-    opened_read opened =
-        co_await open_read(request.shard, request.rights, std::move(wanted), format);
+    opened_read opened = co_await open_read(request, std::move(wanted), format);
     if (const auto gap = opened.gap()) throw lost_place(gap->reason, gap->bounds);
     start.after = opened.stream.after;
     start.notice = opened.notice();

@@ -1,6 +1,7 @@
 #include "api/exchange/answers.hpp"
 
 #include "api/exchange/conditions.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "base/json_string.hpp"
@@ -141,7 +142,14 @@ void refuse_while_draining(const exchange& request, std::string_view what) {
 }
 
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max) {
-    const auto state = co_await request.http->read_body(bytes_max);
+    auto state = co_await request.http->read_body(bytes_max);
+    net::memory_reservation& memory = request.http->memory();
+    if (state == net::body_state::ready && memory.budget() != nullptr) {
+        const std::size_t bytes = request.http->body().size();
+        const bool has_memory = co_await request.http->reserve(net::memory_use::request, bytes, 0);
+        if (!has_memory) state = net::body_state::no_memory;
+        memory.fit_body(bytes);
+    }
     switch (state) {
     case net::body_state::ready:
         reauthorize(request); // It may have taken minutes.
@@ -152,19 +160,14 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
             kind::payload_too_large,
             "the body exceeds the limit of " + std::to_string(bytes_max) + " bytes"
         );
+    case net::body_state::no_memory:
+        throw memory_refusal(request);
     case net::body_state::timed_out:
         throw problem(kind::invalid_request, 408, "the body did not arrive in time");
     case net::body_state::cut:
     case net::body_state::malformed:
         throw problem(kind::invalid_request, "the body is incomplete or malformed");
     }
-}
-
-boost::asio::awaitable<void> reserve_response(exchange& request, std::size_t bytes_max) {
-    co_await request.http->reserve(bytes_max);
-    if (request.http->out().is_closed())
-        throw problem(kind::invalid_request, "the client has cancelled the request");
-    reauthorize(request);
 }
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {

@@ -58,10 +58,6 @@ void refuse_on_replica(const shard_services& shard);
 /// Throws problem, before anything is read if the length is announced.
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max);
 
-/// Call this if http_stream::try_reserve() fails. Throws problem if the client leaves or loses its
-/// rights during the wait.
-boost::asio::awaitable<void> reserve_response(exchange& request, std::size_t bytes_max);
-
 /// The stream, or problem unknown-stream.
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream);
 

@@ -35,7 +35,10 @@ void meter_publish(const exchange& request) {
 
 bool take_publish_body(exchange& request, std::size_t bytes_max) {
     meter_publish(request);
-    return request.http->take_arrived_body(bytes_max);
+    net::http_stream& http = *request.http;
+    return http.take_arrived_body(bytes_max) &&
+           (http.memory().budget() == nullptr ||
+            http.memory().try_reserve(net::memory_use::request, http.body().size()));
 }
 
 bool try_meter_publish(const exchange& request) {

@@ -143,7 +143,8 @@ constexpr problem_page pages[] = {
      429,
      "Too many requests",
      "A limit was reached: connections to the gateway, connections from your IP address, "
-     "subscriptions on this connection, or the publish rate (--publish-rate).",
+     "subscriptions on this connection, the publish rate (--publish-rate), or the gateway's "
+     "memory.",
      "after the number of seconds in the Retry-After header"},
     {kind::store_unavailable,
      "store-unavailable",

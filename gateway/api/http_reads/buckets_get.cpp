@@ -3,6 +3,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/compression.hpp"
 #include "api/http_reads/page.hpp"
@@ -23,6 +24,11 @@
 namespace streamld::api {
 
 namespace {
+
+// A reservation is for two copies of these sizes. Writing the response needs the table and the
+// text.
+constexpr std::size_t table_bucket_bytes = 80;
+constexpr std::size_t response_bucket_bytes = 240;
 
 struct sample_query : sample_selection {
     time_period period = {};
@@ -116,7 +122,7 @@ boost::asio::awaitable<opened_read> open_period(exchange& request, const sample_
         }
     }
     const wire_format format{framing::scanned};
-    co_return co_await open_read(request.shard, request.rights, std::move(range), format);
+    co_return co_await open_read(request, std::move(range), format);
 }
 
 /// Adds what a subscription needs to continue after the range.
@@ -221,8 +227,6 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
     bucket_result result{
         {empty_table_for(request.query), query.period, query.series_per_group(), query.groups_max}};
     const bucket_summary& summary = result.summary;
-    if (!request.http->try_reserve(page_bytes_max))
-        co_await reserve_response(request, page_bytes_max);
     opened_read opened = co_await open_period(request, query);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, false);
 
@@ -236,8 +240,11 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
 
     shard_services& shard = request.shard;
     scan_scheduler::ticket turn(shard.scans); // Also for writing the response.
+    const auto reserve_table = [&] {
+        require_response_memory(request, summary.table().size() * table_bucket_bytes);
+    };
     const bucket_reader::services services{
-        shard.hub, shard.watchdog, request.shared.summaries, turn};
+        shard.hub, shard.watchdog, request.shared.summaries, turn, reserve_table};
     bucket_reader reader(
         services, range_of(opened, request.rights), query, assumed_step_max_ms, result
     );
@@ -249,6 +256,7 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
         co_return std::nullopt;
     }
 
+    require_response_memory(request, summary.table().size() * response_bucket_bytes);
     notice.add(result.omitted);
     notice.add_if(summary.has_omitted_groups(), store::omission::series_omitted);
     notice.add_if(summary.untimed_events() > 0, store::omission::untimed);

@@ -105,8 +105,6 @@ answer_t get_event(exchange& request) {
     const subscribe_request page_of_one{
         .stream = request.names[0], .kind = read_kind::page, .through = number};
     co_await admit_read(request.shard, request.rights, page_of_one);
-    const std::size_t bytes_max = request.shard.settings.payload_bytes_max;
-    if (!request.http->try_reserve(bytes_max)) co_await reserve_response(request, bytes_max);
     store::read_request wanted;
     wanted.stream = request.names[0];
     wanted.after = number > 0 ? number - 1 : 0;

@@ -96,8 +96,7 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
 
     std::vector<opened_read> reads;
     for (subscribe_request& wanted : start.requests) {
-        opened_read read =
-            co_await open_read(request.shard, request.rights, std::move(wanted), options.format);
+        opened_read read = co_await open_read(request, std::move(wanted), options.format);
         if (const auto gap = read.gap()) {
             if (!options.has_gap_event || request.is_head) co_return gap_response(*gap, false);
             head.problem = "gap";

@@ -2,6 +2,7 @@
 // (docs/reference/http-read.md).
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/page.hpp"
 #include "api/http_reads/responses.hpp"
@@ -23,6 +24,7 @@ struct page_options {
     wire_format format;
     std::size_t limit = 0;
     std::chrono::seconds wait;
+    bool has_backlog = false; // The read can be repeated without missing an event.
     watchdog::clock::time_point deadline = watchdog::clock::now() + wait;
 };
 
@@ -56,6 +58,7 @@ void count_events(page_facts& facts, const page_sink& page, const stream_subscri
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = page.wants_more() ? source.scanned() : source.position();
+    if (page.refused_bytes() > 0) facts.scanned = page.last();
     if (page.staleness_change()) facts.notice.remove(omission::stale);
     facts.notice.add_if(page.staleness_change() == true, omission::stale);
 }
@@ -80,6 +83,10 @@ boost::asio::awaitable<offset_t>
 fill_page(exchange& request, opened_read opened, page_sink& page, page_facts& facts) {
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     co_await read.poll(nullptr);
+    if (page.refused_bytes() > 0)
+        throw memory_needed(std::max(
+            page_bytes_max + request.shard.settings.payload_bytes_max, page.refused_bytes()
+        ));
     const auto& source = read.source<stream_subscription>();
     count_events(facts, page, source);
     // If compaction has overtaken a table reader, its table is complete only at the new horizon.
@@ -94,7 +101,7 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
         opened.request.start.kind == store::start_kind::last ||
         (opened.request.is_from_latest() && !opened.request.view.only_key().empty());
     page_facts facts = facts_at_start(opened, options.format, options.limit);
-    page_sink page(options.limit, page_bytes_max);
+    page_sink page(options.limit, page_bytes_max, request.http->memory());
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
         return now >= (page.is_waiting() ? options.deadline : options.deadline + page_reading_max);
@@ -103,6 +110,8 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
+    if (page.refused_bytes() > 0 && page.count() == 0 && options.has_backlog)
+        throw memory_needed(page.refused_bytes());
     const auto& source = read.source<stream_subscription>();
     facts.bounds = source.bounds();
     count_events(facts, page, source);
@@ -119,7 +128,7 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
 answer_t poll_pattern(exchange& request, opened_read opened, page_options options) {
     const journal_position start = opened.pattern.from;
     read_notice notice = opened.notice();
-    pattern_page_sink page(options.limit, page_bytes_max, options.format);
+    pattern_page_sink page(options.limit, page_bytes_max, options.format, request.http->memory());
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     const auto& source = read.source<pattern_subscription>();
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
@@ -131,6 +140,9 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
+    if (page.refused_bytes() > 0 && options.has_backlog &&
+        (page.is_empty() || !request.query.find("wait")))
+        throw memory_needed(2 * page.refused_bytes());
     notice.add_if(source.reads_stale_stream(), omission::stale);
     co_return pattern_page_response(request, start, source, page, notice, options.format);
 }
@@ -139,13 +151,11 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
 
 answer_t answer_page(exchange& request, wire_format format) {
     subscribe_request wanted = requested_page(request);
-    if (!request.http->try_reserve(page_bytes_max))
-        co_await reserve_response(request, page_bytes_max);
     for (;;) {
-        opened_read opened = co_await open_read(request.shard, request.rights, wanted, format);
+        opened_read opened = co_await open_read(request, wanted, format);
         if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
         page_facts facts = facts_at_start(opened, format, wanted.page_size.events_max);
-        page_sink page(facts.limit, page_bytes_max);
+        page_sink page(facts.limit, page_bytes_max, request.http->memory());
         const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
         // The client of a backward page does not read on, so no later request would report the gap.
         if (wanted.through && page.told_gap()) continue;
@@ -174,16 +184,12 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     wanted.view.conflate = std::min(wanted.view.conflate, poll_conflation_max);
     const std::size_t limit = page_limit(request.query);
     wanted.kind = waits ? read_kind::long_poll : read_kind::range;
-    opened_read opened =
-        co_await open_read(request.shard, request.rights, std::move(wanted), format);
+    opened_read opened = co_await open_read(request, std::move(wanted), format);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
-    // A long-poll that has to wait for its first event must not delay other requests.
     const bool has_backlog = opened.request.pattern
                                  ? opened.pattern.from.place < opened.pattern.head
                                  : opened.stream.after < opened.stream.bounds.head;
-    if (has_backlog && !request.http->try_reserve(page_bytes_max))
-        co_await reserve_response(request, page_bytes_max);
-    const page_options options{format, limit, wait};
+    const page_options options{format, limit, wait, has_backlog};
     // GCC 14.2 crashes if this choice is stored in a function pointer.
     auto polling = opened.request.pattern ? poll_pattern(request, std::move(opened), options)
                                           : poll_stream(request, std::move(opened), options);

@@ -38,6 +38,11 @@ public:
 
     void add(std::string_view piece);
 
+    /// The input that next() has not returned yet.
+    [[nodiscard]] std::size_t buffered_bytes() const noexcept {
+        return buffer_.size() - start_ + message_.payload.size();
+    }
+
     /// Marks the regular end of the input, which completes a last line without a line break.
     void finish() noexcept { is_finished_ = true; }
 

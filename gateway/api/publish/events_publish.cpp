@@ -4,6 +4,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/event_broker.hpp"
 #include "api/publish/publication.hpp"
@@ -88,6 +89,7 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
         add_events(wanted, std::move(body), request.shard.settings);
+    reserve_events(request, wanted.request.events.size());
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer == nullptr || request.rights.allowed()) return;

@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
 #include "base/json_string.hpp"
@@ -49,6 +50,7 @@ read_batches(exchange& request, const store::append_request& options) {
     const std::string body = std::move(request.http->body());
     std::vector<stream_batch> batches;
     std::unordered_map<std::string, std::size_t> indexes;
+    std::size_t events = 0;
     time_slice slice;
     for (addressed_event_reader reader(body, request.shard.settings); !reader.is_done();) {
         if (slice.is_over()) co_await slice.yield();
@@ -62,7 +64,9 @@ read_batches(exchange& request, const store::append_request& options) {
         }
         batches[index].publish.events.push_back(std::move(found->event));
         batches[index].lines.push_back(found->line);
+        ++events;
     }
+    reserve_events(request, events, batches.size());
     co_return batches;
 }
 

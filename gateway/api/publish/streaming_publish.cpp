@@ -23,6 +23,8 @@ namespace {
 // A writer may be silent indefinitely, because TCP keepalive detects one that has vanished. Its
 // token and the gateway's shutdown are checked at this interval.
 constexpr std::chrono::milliseconds silent_writer_interval{250};
+constexpr std::chrono::minutes large_line_timeout{5};
+constexpr std::size_t part_bytes_max = std::size_t{2} << 20; // HTTP/2 can deliver a whole window.
 
 bool has_event_stream_body(const exchange& request) {
     const std::string_view type = request.header("Content-Type").value_or("");
@@ -76,7 +78,10 @@ public:
         co_await writer_.hold_stream();
         for (auto state = net::body_part::more; state != net::body_part::last;) {
             state = co_await read_part();
+            co_await reserve_memory();
             co_await store_arrived_events();
+            if (splitter_.buffered_bytes() <= net::small_bytes_max)
+                request_.http->memory().release();
             if (state == net::body_part::broken)
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");
         }
@@ -118,6 +123,29 @@ private:
         co_return state;
     }
 
+    /// The writer pauses until there is memory for its input. It may not keep a large line
+    /// incomplete for long, because others need that memory.
+    boost::asio::awaitable<void> reserve_memory() {
+        net::http_stream& http = *request_.http;
+        if (request_.shared.limits.memory == nullptr) co_return;
+        const auto now = std::chrono::steady_clock::now();
+        const std::int64_t stored = writer_.stored().count;
+        if (std::exchange(last_stored_, stored) != stored || http.memory().is_empty())
+            progress_at_ = now;
+        if (now - progress_at_ > large_line_timeout)
+            throw problem(kind::invalid_request, 408, "a large event did not arrive in time");
+        const std::size_t bytes_max = request_.shard.settings.payload_bytes_max + part_bytes_max;
+        for (;;) {
+            const bool has_memory = co_await http.reserve(
+                net::memory_use::request, splitter_.buffered_bytes(), bytes_max
+            );
+            if (has_memory) co_return;
+            if (http.out().is_closed())
+                throw problem(kind::invalid_request, "the body is incomplete or malformed");
+            write_admission(request_).check_client(wanted_.request.stream);
+        }
+    }
+
     /// The events before an invalid line are stored before its error is thrown.
     boost::asio::awaitable<void> store_arrived_events() {
         for (bool has_more = true; has_more;) {
@@ -151,6 +179,8 @@ private:
     event_splitter splitter_;
     streaming_writer writer_;
     bool is_abandoned_ = false;
+    std::int64_t last_stored_ = 0;
+    std::chrono::steady_clock::time_point progress_at_;
 };
 
 } // namespace

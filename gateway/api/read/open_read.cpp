@@ -1,5 +1,6 @@
 #include "api/read/open_read.hpp"
 
+#include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
@@ -156,7 +157,11 @@ admit_read(shard_services& shard, const access& rights, const subscribe_request&
 }
 
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+    shard_services& shard,
+    const access& rights,
+    subscribe_request request,
+    wire_format format,
+    net::memory_reservation* memory
 ) {
     // An ordinary read allocates no further coroutine frame.
     if (is_replica(shard) || waits_for_mirror(shard, request))
@@ -164,11 +169,20 @@ boost::asio::awaitable<opened_read> open_read(
     else
         require_read_permission(rights, request);
     if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
+    // A page ends after the event that reaches its size.
+    const std::size_t page_bytes = request.page_size.bytes_max + shard.settings.payload_bytes_max;
+    const bool lacks_memory = request.kind == read_kind::page && memory != nullptr &&
+                              !memory->try_reserve(net::memory_use::response, page_bytes);
+    if (lacks_memory) request.page_size.bytes_max = net::small_bytes_max;
     opened_read opened{std::move(request)};
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
         opened.stream = co_await open_stream(shard, opened.request, format);
+    if (const page_ptr& page = opened.stream.first_page;
+        lacks_memory && page && page->block &&
+        page->block->bytes(0, page->block->size()).size() >= net::small_bytes_max)
+        throw memory_needed(page_bytes);
     if (const auto gap = opened.gap()) shard.counters.gap_told(reason_of(gap->reason));
     // Even without events, the result reveals the stream's head or a gap.
     if (must_wait_for_revocations(rights)) co_await wait_for_revocations(shard, rights);

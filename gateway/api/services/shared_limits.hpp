@@ -9,16 +9,18 @@
 #include "metrics/probes.hpp"
 #include "net/address_counts.hpp"
 #include "net/connection_gate.hpp"
+#include "net/memory_budget.hpp"
 
 #include <array>
 
 namespace streamld::api {
 
 struct shared_limits {
-    net::connection_gate gate;      // --max-connections
-    net::address_counts by_address; // --max-connections-per-address
-    publish_rates rates;            // --publish-rate
-    waiting_publishes waiting;      // --max-waiting-publishes
+    net::connection_gate gate;                  // --max-connections
+    net::address_counts by_address;             // --max-connections-per-address
+    publish_rates rates;                        // --publish-rate
+    waiting_publishes waiting;                  // --max-waiting-publishes
+    const net::memory_budget* memory = nullptr; // Null without a memory limit.
     std::array<log::frequent_warning, limit_count> warnings;
 
     /// Counted, and in the log at most once a minute. For the client: what to do.

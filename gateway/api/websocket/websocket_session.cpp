@@ -26,6 +26,7 @@ namespace {
 
 constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
 constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a client still unknown.
+constexpr std::size_t publish_overhead_bytes = 1024;       // The coroutines of a queued publish.
 
 constexpr net::close_cause service_restart{1012, ending::shutdown};
 constexpr net::close_cause grants_changed{1012, ending::reconfigured};
@@ -176,6 +177,12 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
         co_return;
     }
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
+    if (type == "Publish" && connection_->memory().budget() != nullptr) {
+        const std::size_t bytes = connection_->message().size() + publish_overhead_bytes;
+        const bool has_memory = co_await connection_->reserve(bytes, 0);
+        if (!has_memory) co_return;
+        connection_->memory().fit_body(bytes);
+    }
     // A client can always replace its token or end a subscription.
     if (must_wait_for_revocations(rights_) && type != "Authenticate" && type != "Unsubscribe")
         co_await wait_for_revocations(shard_, rights_);
@@ -330,7 +337,10 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
         if (must_wait_for_revocations(rights_)) co_await wait_for_revocations(shard_, rights_);
     }
     ++publishes_under_way_;
-    jobs_.spawn("websocket publish", publish(std::move(request), std::move(ref_json)));
+    jobs_.spawn(
+        "websocket publish",
+        publish(std::move(request), std::move(ref_json), std::move(connection_->memory()))
+    );
 }
 
 /// Returns false if the unfinished publishes decide whether there is room for another key.
@@ -348,8 +358,9 @@ bool websocket_session::tie_to_connection(store::append_request& request) {
     );
 }
 
-boost::asio::awaitable<void>
-websocket_session::publish(store::append_request request, std::string ref_json) {
+boost::asio::awaitable<void> websocket_session::publish(
+    store::append_request request, std::string ref_json, net::memory_reservation memory
+) {
     const std::string stream = request.stream;
     const bool closes = request.closes;
     const bool is_leased = request.lease_owner != 0;
@@ -377,6 +388,7 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
         shard_.client_log.refused_message(who_.address, fault->log_reason(), stream);
         send(fault->to_message(ref_json));
     }
+    memory.release();
     --publishes_under_way_;
     if (publish_done_) publish_done_->notify();
 }

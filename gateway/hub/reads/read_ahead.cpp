@@ -11,8 +11,7 @@ using boost::asio::awaitable;
 
 constexpr std::chrono::milliseconds read_ahead_pause_max{50};
 constexpr std::size_t tracked_scans_max = 64;
-// Each of these readers can have two calls of this many pages.
-constexpr long readers_ahead_max = 4;
+// Each reader with a permit can have two calls of this many pages.
 constexpr std::size_t pages_ahead_max = 8;
 
 /// Removes one page from the front of `unread`.
@@ -59,7 +58,7 @@ awaitable<history_page> read_ahead::read(store::read_request request) {
     if (known != scans_.end()) {
         reader = std::move(*known);
         scans_.erase(known);
-        if (!reader.permit && permits_.use_count() <= readers_ahead_max)
+        if (!reader.permit && permits_.use_count() <= readers_max_)
             reader.permit = std::make_shared<std::shared_ptr<int>>(permits_);
     }
     if (reader.unread.events.empty()) co_await refill(reader, request);

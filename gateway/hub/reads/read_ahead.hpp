@@ -21,7 +21,8 @@ struct history_page {
 
 class read_ahead {
 public:
-    explicit read_ahead(read_queue& queue) noexcept : queue_(queue) {}
+    read_ahead(read_queue& queue, long readers_max) noexcept
+        : queue_(queue), readers_max_(readers_max) {}
 
     /// The request must have no offsets, and must not include kept events. The store may have been
     /// read shortly before the call. Throws store::error.
@@ -53,6 +54,7 @@ private:
     boost::asio::awaitable<void> run_fetch(std::shared_ptr<fetch> job, store::read_request request);
 
     read_queue& queue_;
+    long readers_max_;
     std::list<scan> scans_; // In the order of their last pages.
     std::uint64_t generation_ = 0;
     const std::shared_ptr<int> permits_ = std::make_shared<int>(); // Each permit has a copy.

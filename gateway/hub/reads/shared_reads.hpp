@@ -80,7 +80,7 @@ private:
     const hub_limits& limits_;
     const read_size full_page_{limits_.page_events_max, limits_.page_bytes_max};
     latest_reads latest_{queue_, limits_};
-    read_ahead ahead_{queue_};
+    read_ahead ahead_{queue_, limits_.readers_ahead_max};
     single_flight<std::string, store::stream_bounds> bounds_{queue_.shard_turn(), queue_.jobs()};
     single_flight<page_request, page_ptr> pages_{queue_.shard_turn(), queue_.jobs()};
 };

@@ -28,9 +28,10 @@ goaway_frame(std::int32_t last_stream_id, std::uint32_t error_code, std::string_
 } // namespace
 
 connection::connection(std::unique_ptr<wire> link, bool is_trusted)
-    : link_(std::move(link)), streams_max_(limits().http2_streams_max),
-      session_(session_callbacks::create_session(*this)), wakeup_(context().shard_turn),
-      guard_(streams_max_, clock::now()), is_trusted_(is_trusted) {
+    : own_pool_(link->context.limits.http2_buffered_bytes_max, 1), link_(std::move(link)),
+      streams_max_(limits().http2_streams_max), session_(session_callbacks::create_session(*this)),
+      wakeup_(context().shard_turn), guard_(streams_max_, clock::now()), is_trusted_(is_trusted) {
+    own_pool_.set_largest_body(own_pool_.capacity() / 2);
     link_->clear_deadline();
     link_->on_tick = [this](clock::time_point now) { tick(now); };
     link_->out.watch(wakeup_);
@@ -125,16 +126,6 @@ void connection::start_requests() {
             started->start();
             handler_(std::move(started));
         }
-    }
-}
-
-/// Resumes the streams that wait in reserve(), oldest first.
-void connection::grant_memory() noexcept {
-    for (auto next = active_.begin(); next != active_.end() && has_memory(); ++next) {
-        if (next->wanted_bytes_ == 0) continue;
-        const std::size_t bytes = std::exchange(next->wanted_bytes_, 0);
-        buffered_bytes_ += bytes - std::exchange(next->buffered_bytes_, bytes);
-        next->wakeup_.notify();
     }
 }
 

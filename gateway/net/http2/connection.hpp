@@ -63,11 +63,10 @@ private:
 
     [[nodiscard]] bool is_idle() const noexcept { return active_.empty() && waiting_.empty(); }
 
-    [[nodiscard]] bool has_memory() const noexcept {
-        return is_trusted_ || buffered_bytes_ < limits().http2_buffered_bytes_max;
+    [[nodiscard]] const memory_budget* budget() const noexcept {
+        return context().memory != nullptr || is_trusted_ ? context().memory : &own_budget_;
     }
 
-    void grant_memory() noexcept;
     bool advance();
     void watch_socket();
     void receive(std::string_view input);
@@ -87,6 +86,9 @@ private:
     void terminate(std::uint32_t error_code, std::string_view reason);
     void close(ending why) noexcept;
 
+    // If the gateway has no budget, the connection has its own, which never refuses a request.
+    memory_pool own_pool_;
+    memory_budget own_budget_{nullptr, &own_pool_, &own_pool_, std::nullopt};
     std::unique_ptr<wire> link_;
     std::size_t streams_max_; // As advertised to the client. A reload does not change it.
     nghttp2_session* session_;
@@ -100,7 +102,6 @@ private:
     bool is_ping_queued_ = false;
     bool has_reported_stall_ = false; // Since the last DATA frame.
     clock::time_point last_data_sent_;
-    std::size_t buffered_bytes_ = 0;             // The sum of the streams' buffered_bytes_.
     std::list<std::unique_ptr<stream>> waiting_; // Their handlers have not started.
     boost::intrusive::list<stream> active_;
     const stream* primary_ = nullptr; // The active stream that counts as this connection.

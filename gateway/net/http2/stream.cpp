@@ -38,8 +38,8 @@ field_list response_fields(std::string_view status, std::string_view header_line
 } // namespace
 
 stream::stream(std::shared_ptr<connection> owner, std::int32_t id)
-    : connection_(std::move(owner)), id_(id), out_(*connection_, id),
-      input_(std::make_unique<input>(connection_->limits())),
+    : http_stream(owner->budget()), connection_(std::move(owner)), id_(id), out_(*connection_, id),
+      input_(std::make_unique<input>(connection_->limits(), connection_->budget())),
       deadline_(clock::now() + connection_->limits().head_timeout),
       wakeup_(connection_->context().shard_turn) {
     nghttp2_session_set_stream_user_data(connection_->session(), id_, this);
@@ -49,8 +49,7 @@ stream::~stream() {
     abort();
     nghttp2_session_set_stream_user_data(connection_->session(), id_, nullptr);
     stop_counting();
-    wanted_bytes_ = 0;
-    set_buffered_bytes(0);
+    memory_.release(); // The pool may belong to the connection.
     if (is_linked()) connection_->remove(*this);
 }
 
@@ -71,28 +70,17 @@ void stream::stop_counting() noexcept {
         connection_->context().shard_probes.additional_streams.subtract();
 }
 
-void stream::set_buffered_bytes(std::size_t bytes) {
-    const bool was_full = !connection_->has_memory();
-    connection_->buffered_bytes_ += bytes - std::exchange(buffered_bytes_, bytes);
-    if (was_full) connection_->grant_memory();
-}
-
-bool stream::try_reserve(std::size_t bytes) {
-    if (!connection_->has_memory()) return false;
-    set_buffered_bytes(bytes);
-    return true;
-}
-
-boost::asio::awaitable<void> stream::reserve(std::size_t bytes) {
-    if (try_reserve(bytes)) co_return;
-    wanted_bytes_ = bytes;
-    const auto report_at = clock::now() + std::chrono::seconds(1);
-    while (wanted_bytes_ > 0 && !out_.is_closed() && clock::now() < report_at)
-        co_await wait_until(report_at);
-    if (wanted_bytes_ > 0 && !out_.is_closed()) connection_->report(http2_limit::buffered_bytes);
-    while (wanted_bytes_ > 0 && !out_.is_closed())
-        co_await wakeup_.wait();
-    wanted_bytes_ = 0;
+boost::asio::awaitable<bool>
+stream::reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) {
+    auto gives_up = [this, since = clock::now(), has_reported = false](clock::time_point now
+                    ) mutable {
+        const auto& patience = memory_.budget()->patience;
+        if (!patience && now - since >= std::chrono::seconds(1) &&
+            !std::exchange(has_reported, true))
+            connection_->report(http2_limit::buffered_bytes);
+        return out_.is_closed() || (patience && now - since >= *patience);
+    };
+    return memory_.reserve(use, bytes, bytes_max, connection_->context(), gives_up);
 }
 
 void stream::respond(response&& answer) {
@@ -106,15 +94,15 @@ void stream::respond(response&& answer) {
     // Some clients read the response only after they have sent their whole body.
     if (!has_request_ended_) set_window(connection_->limits().linger_bytes_max);
     std::string{}.swap(input_->body);
-    set_buffered_bytes(has_body ? answer.body.size() : 0);
+    input_->window_memory.release();
     submit_response(answer, has_body);
-    if (has_body) out_.push(make_piece(std::move(answer.body)));
+    if (has_body) out_.push(memory_.attach_to(std::move(answer.body)));
+    memory_.release();
     out_.complete();
 }
 
 void stream::begin_stream(response head, bool /*is_finite*/) {
     input_.reset();
-    set_buffered_bytes(0);
     submit_response(head, true);
 }
 

@@ -31,8 +31,8 @@ public:
 
     [[nodiscard]] std::string& body() noexcept override { return input_->body; }
 
-    [[nodiscard]] bool try_reserve(std::size_t bytes) override;
-    boost::asio::awaitable<void> reserve(std::size_t bytes) override;
+    boost::asio::awaitable<bool>
+    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) override;
 
     /// Await closed() afterwards.
     void respond(response&& answer) override;
@@ -73,13 +73,15 @@ private:
 
     /// The request, which a streamed response frees.
     struct input {
-        explicit input(const connection_limits& limits) noexcept : head(limits) {}
+        input(const connection_limits& limits, const memory_budget* budget) noexcept
+            : head(limits), window_memory(budget) {}
 
         request_head head;
         request parsed;
         std::optional<refusal> refused;
         std::string body;
         std::size_t acknowledged_bytes = 0; // The part of `body` that no longer fills the window.
+        memory_reservation window_memory;   // For the large window of a streaming body.
         clock::time_point arrived_at = clock::now();
     };
 
@@ -101,7 +103,6 @@ private:
 
     void start();
     void stop_counting() noexcept;
-    void set_buffered_bytes(std::size_t bytes);
     void submit_response(const response& answer, bool has_body);
     void response_sent() noexcept;
     void reset(std::uint32_t error_code, ending why) noexcept;
@@ -122,9 +123,7 @@ private:
     bool has_reported_wait_ = false;
     response_body out_;
     std::unique_ptr<input> input_;
-    std::size_t buffered_bytes_ = 0; // Reserved for a body, or the size of the whole response.
-    std::size_t wanted_bytes_ = 0;   // While reserve() waits.
-    clock::time_point deadline_;     // Of the current wait for the client.
+    clock::time_point deadline_; // Of the current wait for the client.
     wakeup wakeup_;
     std::function<void()> on_stall_;
     address_counts::place client_place_;

@@ -13,7 +13,7 @@ namespace streamld::net::http2 {
 namespace {
 
 // The initial window allows only 64 KiB per round trip. A body gets the large window once it has
-// turned out to be large, and the connection has the memory for it.
+// turned out to be large, and has the memory for it.
 constexpr std::size_t large_body_bytes = std::size_t{16} << 10U;
 constexpr std::size_t large_window_bytes = std::size_t{1} << 20U;
 
@@ -85,19 +85,23 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
     const std::optional<std::uint64_t> length = input_->parsed.content_length;
     auto last_data = clock::now();
     auto end = last_data + body_timeouts_max * pause_max;
-    while (input_->body.size() <= bytes_max) {
+    for (bool has_large_window = false; input_->body.size() <= bytes_max;) {
         if (has_request_ended_) co_return body_state::ready;
         if (out_.is_closed()) co_return body_state::cut;
-        const bool is_large = length ? *length > NGHTTP2_INITIAL_WINDOW_SIZE
-                                     : input_->body.size() >= large_body_bytes;
-        if (is_large && buffered_bytes_ == 0) {
-            co_await reserve(length.value_or(bytes_max));
-            set_window(
-                std::clamp<std::size_t>(bytes_max, NGHTTP2_INITIAL_WINDOW_SIZE, large_window_bytes)
-            );
-            last_data = clock::now();
-            end = last_data + body_timeouts_max * pause_max;
-            continue;
+        if (length.value_or(input_->body.size()) > small_bytes_max) {
+            const std::size_t bytes =
+                length.value_or(std::min(input_->body.size() + large_window_bytes, bytes_max));
+            const std::size_t limit = length.value_or(bytes_max);
+            if (!memory_.try_reserve(memory_use::request, bytes, limit)) {
+                const bool has_memory = co_await reserve(memory_use::request, bytes, limit);
+                if (!has_memory)
+                    co_return out_.is_closed() ? body_state::cut : body_state::no_memory;
+                last_data = clock::now();
+                end = last_data + body_timeouts_max * pause_max;
+                continue;
+            }
+            if (!std::exchange(has_large_window, true))
+                set_window(std::min(bytes_max, large_window_bytes));
         }
         if (input_->body.size() > input_->acknowledged_bytes) last_data = clock::now();
         const auto deadline = std::min(last_data + pause_max, end);
@@ -115,12 +119,9 @@ stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
     while (input_->body.empty() && !has_request_ended_ && !out_.is_closed() &&
            clock::now() < deadline)
         co_await wait_until(deadline);
-    // Such a request can last for hours, so it leaves half of the memory to others.
-    if (buffered_bytes_ == 0 && input_->body.size() >= large_body_bytes && !has_request_ended_ &&
-        connection_->buffered_bytes_ < connection_->limits().http2_buffered_bytes_max / 2) {
-        set_buffered_bytes(large_window_bytes);
+    if (input_->window_memory.is_empty() && input_->body.size() >= large_body_bytes &&
+        !has_request_ended_ && input_->window_memory.try_reserve_spare(large_window_bytes))
         set_window(large_window_bytes);
-    }
     acknowledge_body();
     into += std::exchange(input_->body, {});
     input_->acknowledged_bytes = 0;

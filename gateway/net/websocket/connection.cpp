@@ -58,8 +58,19 @@ websocket_connection::~websocket_connection() = default;
 asio::awaitable<bool> websocket_connection::read() {
     std::string(std::min(message_.size() + message_.size() / 8 + 1, idle_buffer_bytes_max), '\0')
         .swap(message_);
+    memory_->release();
+    const std::size_t bytes_max = stream_->read_message_max() + 1;
+    const bool has_budget = memory_->budget() != nullptr;
     for (std::size_t size = 0;;) {
-        if (size == message_.size()) message_.resize(std::max(2 * size, idle_buffer_bytes_max));
+        if (size == message_.size()) {
+            const std::size_t room = std::min(std::max(2 * size, idle_buffer_bytes_max), bytes_max);
+            if (has_budget && size >= small_bytes_max) {
+                const bool has_memory = co_await reserve(room, bytes_max);
+                if (!has_memory && !is_closing_) co_return false;
+                if (!has_memory) size = 0;
+            }
+            if (size == message_.size()) message_.resize(room);
+        }
         const bool starts_message = stream_->is_message_done();
         const auto result = co_await async_read_some(*stream_, asio::buffer(message_) + size);
         const auto& [ec, bytes] = result;
@@ -75,8 +86,28 @@ asio::awaitable<bool> websocket_connection::read() {
         if (is_closing_) size = 0; // Input is discarded until the closing handshake ends the read.
         if (is_closing_ || !stream_->is_message_done()) continue;
         message_.resize(std::exchange(size, 0));
-        if (decode_message()) co_return true;
+        if (has_budget && may_inflate_to_large()) {
+            const bool has_memory = co_await reserve(bytes_max, 0);
+            if (!has_memory && !is_closing_) co_return false;
+        }
+        if (!is_closing_ && decode_message()) co_return true;
     }
+}
+
+asio::awaitable<bool> websocket_connection::reserve(std::size_t bytes, std::size_t bytes_max) {
+    if (memory_->is_empty()) large_message_since_ = clock::now();
+    wire& connection = transport_.connection();
+    const auto gives_up = [this, &connection](clock::time_point) {
+        return is_closing_ || connection.out.is_closed() || connection.has_timed_out();
+    };
+    return memory_->reserve(memory_use::request, bytes, bytes_max, connection.context, gives_up);
+}
+
+bool websocket_connection::may_inflate_to_large() const {
+    if (stream_->got_text()) return false;
+    if (message_.size() > small_bytes_max) return true;
+    std::string trial = message_;
+    return inflate_message(trial, small_bytes_max) == inflation_fault::too_large;
 }
 
 bool websocket_connection::is_open() const noexcept {
@@ -166,6 +197,11 @@ asio::awaitable<void> websocket_connection::shutdown() {
 
 void websocket_connection::on_tick(clock::time_point now) {
     if (!is_open()) return;
+    // A large message must arrive within the time of a request body, because it holds memory.
+    const auto arrival_max =
+        body_timeouts_max * transport_.connection().context.limits.body_timeout;
+    if (!memory_->is_empty() && now - large_message_since_ > arrival_max)
+        return start_close(write_timeout, "the message did not arrive in time");
     if (!out().is_stuck(now, transport_.connection().context.limits.write_timeout))
         return keep_alive(now);
     out().keep_only_started();

@@ -51,6 +51,12 @@ public:
     /// Valid until the next read().
     [[nodiscard]] std::string& message() noexcept { return message_; }
 
+    /// It covers a large message() until the next read(), or until the caller moves it away.
+    [[nodiscard]] memory_reservation& memory() noexcept { return *memory_; }
+
+    /// Pauses the input until memory() covers `bytes`. Returns false if the connection is closing.
+    boost::asio::awaitable<bool> reserve(std::size_t bytes, std::size_t bytes_max);
+
     /// When message() was read from the socket. Messages that were read together have the same
     /// time.
     [[nodiscard]] clock::time_point received_at() const noexcept {
@@ -93,6 +99,7 @@ public:
 private:
     [[nodiscard]] bool is_open() const noexcept;
     [[nodiscard]] bool pop_compressed_text();
+    [[nodiscard]] bool may_inflate_to_large() const;
     [[nodiscard]] bool decode_message();
     void on_read_error(const boost::system::error_code& ec);
     void send_close_frame(ending why);
@@ -102,8 +109,10 @@ private:
     websocket_transport transport_;
     std::unique_ptr<websocket_stream> stream_;
     std::string message_;
+    std::optional<memory_reservation> memory_; // Set by attach().
     const char* rejection_ = nullptr;
     clock::time_point silent_since_;
+    clock::time_point large_message_since_;
     std::chrono::milliseconds silence_max_ = std::chrono::milliseconds::max();
     int unanswered_pings_ = 0;
     bool is_closing_ = false; // The server has started the closing handshake.

@@ -120,6 +120,7 @@ void websocket_connection::attach(std::unique_ptr<http_stream> upgraded) {
     auto [connection, early_input] = dynamic_cast<http_connection&>(*upgraded).hand_over();
     connection->context.shard_probes.request_answered(101);
     connection->clear_deadline();
+    memory_.emplace(connection->context.memory);
     connection->on_tick = [this](clock::time_point now) { on_tick(now); };
     transport_.attach(std::move(connection), std::move(early_input));
     transport_.release_output();

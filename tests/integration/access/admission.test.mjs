@@ -16,10 +16,10 @@ import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { level } from "../../support/mirrors.mjs";
-import { SqlSession, usesPostgres, withSql } from "../../support/postgres.mjs";
-import { SqliteSession } from "../../support/process.mjs";
+import { usesPostgres, withSql } from "../../support/postgres.mjs";
 import { accepts, rejects, revoke, secret } from "../../support/revocations.mjs";
 import { setSchema } from "../../support/schemas.mjs";
+import { lockStream } from "../../support/stream_lock.mjs";
 import { until, within } from "../../support/wait.mjs";
 import { empty, marker, served } from "./admission_clients.mjs";
 import { delayed, durableAppend, filtered, routesWithoutEvents, singlePublish, ways } from "./admission_ways.mjs";
@@ -61,14 +61,6 @@ async function createCell(gateway, way, column) {
     column.client?.(cell),
   );
   return way.isWebhook ? { ...cell, token: undefined } : cell;
-}
-
-/** Blocks the writes to a stream, and on SQLite all others too. Returns the session that holds the lock. */
-async function lockStream(t, gateway, stream) {
-  const session = usesPostgres ? await SqlSession.open(gateway.store) : new SqliteSession(gateway.path);
-  t.after(() => session.close());
-  await session.run(usesPostgres ? `BEGIN; SELECT FROM streamld.stream WHERE name = '${stream}' FOR UPDATE` : "BEGIN IMMEDIATE;");
-  return session;
 }
 
 /** Sends a write twice while the queue has one free place. The refusal of one proves that the other waits. Returns its outcome. */

@@ -92,7 +92,7 @@ function subscribe(name, route, describe, ...exceptions) {
 
 const readRoute = "GET /streams/{stream}/events";
 const ofSeveralStreams = (cell) => `/events?stream=${cell.stream}&stream=${cell.prefix}unused&${startOf(cell)}`;
-const backward = (cell) => eventsOf(cell, cell.start.consumer ? `?before=9&${startOf(cell)}` : "?before=9");
+const backward = (cell) => eventsOf(cell, "?before=9");
 const oneEvent = (cell) => eventsOf(cell, "/1");
 const streamBuckets = (cell) => at(cell.stream, "/buckets?by=/text");
 const patternBuckets = (cell) => `/events/buckets?match=${cell.prefix}*&by=/text`;
@@ -107,7 +107,7 @@ const mirrorRequest = (cell) => ({
 
 const reads = [
   read("a page", readRoute, ofStream(""), asPage, doesNotWait, worksDuringDrain),
-  read("a backward page", readRoute, backward, asPage, doesNotWait, worksDuringDrain),
+  read("a backward page", readRoute, backward, asPage, doesNotWait, hasNoConsumer, worksDuringDrain),
   read("a long-poll", readRoute, ofStream("&wait=50"), asPage),
   read("a range", readRoute, ofStream(""), asRange, doesNotWait),
   read("SSE of one stream", readRoute, ofStream(""), sse, endsSilently),

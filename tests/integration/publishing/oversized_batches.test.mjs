@@ -4,13 +4,10 @@
 // A body with far too many elements is refused before the gateway allocates memory for each of them.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { durableArgs } from "../../support/durable.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call } from "../../support/http.mjs";
-
-const peakBytes = (gateway) => Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${gateway.pid}/status`, "utf8"))[1]) * 1024;
 
 const list = `[${"1,".repeat(2_100_000)}1]`;
 const object = `{${'"":1,'.repeat(840_000)}"payload":1}`;
@@ -22,14 +19,14 @@ for (const [name, method, path, type, body, status] of [
 ]) {
   test(`${name} with too many elements needs little more memory than its bytes`, async (t) => {
     const gateway = await startGateway(t, { args: durableArgs });
-    const before = peakBytes(gateway);
+    const before = await gateway.rss("VmHWM");
 
     const answer = await call(gateway, method, path, { headers: { "content-type": type }, body });
 
     assert.equal(answer.status, status, answer.text);
     if (process.env.STREAMLD_SANITIZE) return; // A sanitizer retains freed memory.
     // An index of all elements needs more than ten times the body.
-    const growth = peakBytes(gateway) - before;
+    const growth = (await gateway.rss("VmHWM")) - before;
     assert.ok(growth < 8 * body.length, `${growth} bytes for a body of ${body.length}`);
   });
 }

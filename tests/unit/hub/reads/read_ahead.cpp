@@ -16,7 +16,7 @@ struct long_stream {
     tests::scripted_engine engine{shard.shard_turn};
     hub_limits limits;
     read_queue queue{engine, shard.shard_turn, shard.counters, limits};
-    read_ahead ahead{queue};
+    read_ahead ahead{queue, 4};
     store::offset_t position = 0;
     std::string epoch;
     int failures = 0;

@@ -1,0 +1,231 @@
+// engines: sqlite postgres
+// builds: release
+// load: long
+//
+// A gateway in a container of 256 MiB. The kernel does not enforce that limit here, so the tests compare it with the peak.
+// STREAMLD_CROWD multiplies the number of clients.
+
+import assert from "node:assert/strict";
+import { env } from "node:process";
+import { describe, it } from "node:test";
+import { startGateway } from "../../support/gateway.mjs";
+import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
+import { metric } from "../../support/metrics.mjs";
+import { openRequest, overHttp } from "../../support/protocol.mjs";
+import { RawConnection } from "../../support/raw.mjs";
+import { lockStream } from "../../support/stream_lock.mjs";
+import { needsMount } from "../../support/tools.mjs";
+import { openReader, readEach } from "../../support/transports.mjs";
+import { until, within, workloadSeconds } from "../../support/wait.mjs";
+import { WsClient } from "../../support/websocket.mjs";
+
+const mebibyte = 2 ** 20;
+const limit = 256 * mebibyte;
+const crowd = Number(env.STREAMLD_CROWD ?? 1);
+const times = (length, make) => Array.from({ length }, (_, index) => make(index));
+const text = (bytes) => JSON.stringify("x".repeat(bytes - 2));
+const ndjson = { "content-type": "application/x-ndjson" };
+const json = { "content-type": "application/json" };
+const largestBatch = Buffer.from(`${text(mebibyte - 1)}\n`.repeat(16));
+
+function startInContainer(t, ...args) {
+  const files = "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes";
+  return startGateway(t, {
+    args: ["--shards", "2", "--durable-streams", "/durable", ...args],
+    before: ["unshare", "--mount", "--propagation", "private"],
+    shell: `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo ${limit} | tee ${files} >/dev/null || exit 1;`,
+  });
+}
+
+const reserved = (gateway, pool) => metric(gateway, "streamld_memory_reserved_bytes", pool && { pool });
+const becomesIdle = (gateway) => until(async () => (await reserved(gateway)) === 0, "all memory to be released");
+
+async function assertPeak(t, gateway) {
+  const peak = await gateway.rss("VmHWM");
+  t.diagnostic(`the peak was ${Math.round(peak / mebibyte)} MiB`);
+  assert.ok(peak < limit, `the peak was ${peak / mebibyte} MiB`);
+}
+
+/** Sends the start of a request, and then neither sends nor reads. */
+async function stall(t, gateway, request) {
+  const { socket } = await RawConnection.open(gateway.port);
+  t.after(() => socket.destroy());
+  socket.pause().write(`${request}\r\nHost: localhost\r\n\r\n`);
+  return socket;
+}
+
+const stallUpload = (t, gateway, bytes) => stall(t, gateway, `POST /streams/stalled/events?each=element HTTP/1.1\r\nContent-Length: ${bytes}`);
+
+/** Returns the status of a batch whose length is not announced. */
+async function publishChunked(gateway, stream, body) {
+  const { request, response } = openRequest(gateway, {
+    method: "POST",
+    path: at(stream, "/events"),
+    headers: ndjson,
+    isStreaming: true,
+    fresh: true,
+  });
+  request.on("error", () => {}).end(body);
+  return (await response).resume().statusCode;
+}
+
+describe("under a memory limit", { skip: needsMount() }, () => {
+  it("every kind of large request at once stays below the limit, and nothing acknowledged is lost", async (t) => {
+    const gateway = await startInContainer(t);
+    for (let round = 0; round < 5; round += 1)
+      await publishBatch(
+        gateway,
+        "series",
+        times(10_000, (index) => ({ at: 1e9 + 10_000 * round + index, n: Math.PI * index })),
+      );
+    assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
+    await publish(gateway, "import", 0);
+    const received = [];
+    readEach(gateway, "SSE", { stream: "import", after: 0 }, (item) => item.type === "event" && received.push(item.event.sequence)).catch(() => {});
+    await until(() => received.length === 1, "the subscription");
+    const lock = await lockStream(t, gateway, "import");
+
+    let acknowledged = 1;
+    const count = (events) => (status) => {
+      assert.ok([201, 429, 503].includes(status), `${status}`);
+      if (status === 201) acknowledged += events;
+    };
+    const options = { headers: ndjson, fresh: true, seconds: workloadSeconds };
+    const post = async (version, body) => (await call(overHttp(version, gateway), "POST", at("import", "/events"), { ...options, body })).status;
+    const smallEvents = "1\n".repeat(10_000);
+    const message = JSON.stringify({ "@type": "Publish", stream: "import", ref: "r", payload: "x".repeat(1e6) });
+    const sendMessages = async () => {
+      const client = await WsClient.open(gateway);
+      t.after(() => client.terminate());
+      for (let sent = 0; sent < 2; sent += 1) client.send(message);
+      for (let answered = 0; answered < 2; answered += 1) count(1)((await client.next(workloadSeconds))["@type"] === "Error" ? 503 : 201);
+    };
+    const writers = [
+      ...times(8 * crowd, () => post(1, largestBatch).then(count(16))),
+      ...times(8 * crowd, () => post(2, largestBatch).then(count(16))),
+      ...times(8 * crowd, () => publishChunked(gateway, "import", largestBatch).then(count(16))),
+      ...times(10 * crowd, () => post(1, smallEvents).then(count(10_000))),
+      ...times(20 * crowd, sendMessages),
+    ];
+    const paths = [
+      "/streams/history/events HTTP/1.1",
+      "/streams/history/events?after=0&wait=1 HTTP/1.1",
+      "/events?match=hist* HTTP/1.1\r\nAccept: application/json",
+      "/streams/history/events HTTP/1.1\r\nAccept: application/x-ndjson",
+      "/streams/series/buckets?field=/n&time=/at&step=1s HTTP/1.1",
+      "/durable/history HTTP/1.1",
+    ];
+    const readers = await Promise.all(times(20 * crowd, () => paths.map((path) => stall(t, gateway, `GET ${path}`))).flat());
+    await until(async () => (await metric(gateway, "streamld_refused_total", { limit: "memory" })) > 0, "a refusal");
+    await lock.run("ROLLBACK;");
+    await within(Promise.all(writers), "all writers", workloadSeconds);
+
+    assert.equal((await streamInfo(gateway, "import")).head, acknowledged);
+    await until(() => received.length >= acknowledged, "all events", workloadSeconds);
+    assertDense(received, 1, acknowledged);
+    await assertPeak(t, gateway);
+    for (const socket of readers) socket.destroy();
+    await becomesIdle(gateway);
+  });
+
+  it("the store's connections do not each keep the buffers of a large batch", async (t) => {
+    const gateway = await startInContainer(t);
+    const importBatch = () => call(gateway, "POST", at("import", "/events"), { headers: ndjson, body: largestBatch });
+    await importBatch();
+    let isImporting = true;
+    const readers = times(16, async () => {
+      while (isImporting) await call(gateway, "GET", at("import", "/events"));
+    });
+
+    for (let round = 0; round < 20; round += 1) await importBatch();
+
+    isImporting = false;
+    await Promise.all(readers);
+    await assertPeak(t, gateway);
+  });
+
+  it("stalled clients delay large requests, but not small ones, live events or health checks", async (t) => {
+    const gateway = await startInContainer(t, "--websocket-compression", "on");
+    assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
+    const stalled = [await stallUpload(t, gateway, 16 * mebibyte), await stallUpload(t, gateway, Math.floor((16 * mebibyte) / 3))];
+    await until(async () => (await reserved(gateway, "large_requests")) > 63 * mebibyte, "the uploads to take their pool");
+    stalled.push(...(await Promise.all(times(10, () => stall(t, gateway, "GET /streams/history/events HTTP/1.1")))));
+    await until(async () => (await reserved(gateway, "responses")) > 32 * mebibyte, "the readers to take their pool");
+
+    const large = text(500_000);
+    const refusals = [1, 2].flatMap((version) => [
+      call(overHttp(version, gateway), "POST", at("refused", "/events"), { headers: json, body: large, fresh: true }),
+      call(overHttp(version, gateway), "GET", at("history", "/events"), { fresh: true }),
+    ]);
+    const clients = await Promise.all([false, true, true].map((perMessageDeflate) => WsClient.open(gateway, "", { perMessageDeflate })));
+    t.after(() => clients.map((client) => client.terminate()));
+    const paused = [
+      ...clients.slice(0, 2).map((client) => client.ask({ "@type": "Publish", stream: "paused", payload: large })),
+      call(gateway, "POST", at("paused", "/events?each=line"), { headers: ndjson, body: `${large}\n`, fresh: true }),
+    ];
+    const live = await Promise.all(
+      ["SSE", "WebSocket", "long-poll"].map((transport) => openReader(gateway, transport, { stream: "small", after: 0 })),
+    );
+    await publish(gateway, "small", 1);
+    assert.equal((await clients[2].ask({ "@type": "Publish", stream: "small", payload: "x".repeat(5000) })).sequence, 2);
+    for (const reader of live) {
+      assert.equal((await reader.next()).event.sequence, 1);
+      reader.close();
+    }
+    assert.equal((await call(gateway, "GET", at("small", "/events"))).json.events.length, 2);
+    assert.equal((await call(gateway, "GET", "/readyz")).status, 200);
+
+    for (const answer of await Promise.all(refusals)) {
+      assertProblem(answer, 429, "too-many-requests");
+      assert.ok(answer.headers["retry-after"]);
+    }
+    for (const stream of ["refused", "paused"]) assert.equal((await call(gateway, "GET", at(stream))).status, 404);
+    for (const socket of stalled) socket.destroy();
+    await Promise.all(paused);
+    assert.equal((await streamInfo(gateway, "paused")).head, 3);
+    assert.equal((await call(gateway, "GET", at("history", "/events"))).json.events.length, 9);
+    await becomesIdle(gateway);
+  });
+
+  it("a long-poll without a cursor skips no event for which there is no memory", async (t) => {
+    const gateway = await startInContainer(t, "--max-payload", "16MiB");
+    await publish(gateway, "large", text(13 * mebibyte), { headers: json });
+    const stalled = await Promise.all(times(2, () => stall(t, gateway, "GET /streams/large/events/1 HTTP/1.1")));
+    await until(async () => Math.round((await reserved(gateway, "responses")) / mebibyte) === 26, "the readers to hold their responses");
+    const poll = call(gateway, "GET", at("large", "/events?wait=60"), { fresh: true });
+    await until(async () => (await call(gateway, "GET", "/subscriptions")).json.subscriptions.length === 1, "the long-poll");
+
+    await publish(gateway, "large", text(13 * mebibyte), { headers: json });
+
+    const { events, next } = (await poll).json;
+    assert.deepEqual({ events, next }, { events: [], next: 1 });
+    for (const socket of stalled) socket.destroy();
+    assert.equal((await call(gateway, "GET", at("large", "/events?after=1&wait=60"))).json.next, 2);
+  });
+
+  for (const version of [1, 2])
+    it(`bodies of unknown length all finish over HTTP/${version}, even if each needs the whole pool`, async (t) => {
+      const gateway = await startInContainer(t, "--max-body", "24MiB");
+      const body = Buffer.concat([largestBatch, largestBatch.subarray(0, 8 * mebibyte)]);
+
+      const statuses = await Promise.all(times(3, () => publishChunked(overHttp(version, gateway), "import", body)));
+
+      const stored = statuses.filter((status) => status === 201).length;
+      assert.ok(stored > 0, `${statuses}`);
+      assert.equal((await streamInfo(gateway, "import")).head, 24 * stored);
+    });
+
+  it("the default cache shrinks, but one that is set does not", async (t) => {
+    const cached = async (...args) => {
+      const gateway = await startInContainer(t, ...args);
+      const readers = await Promise.all(times(8, () => WsClient.open(gateway, "?stream=s&after=0")));
+      t.after(() => readers.map((reader) => reader.terminate()));
+      await call(gateway, "POST", at("s", "/events"), { headers: ndjson, body: largestBatch.subarray(0, 12 * mebibyte) });
+      for (const reader of readers) await reader.frames("s", 12);
+      return metric(gateway, "streamld_tail_bytes");
+    };
+
+    assert.ok((await cached()) <= 8 * mebibyte);
+    assert.ok((await cached("--cache-size", "16MiB")) >= 12 * mebibyte);
+  });
+});
