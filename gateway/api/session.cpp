@@ -80,7 +80,8 @@ retry_with_memory(exchange& request, std::size_t bytes);
         if (request.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
         auto answer = co_await admitted.row->answer(request);
-        if (answer && needs_reservation(*admitted.row, *answer))
+        if (answer && needs_reservation(*admitted.row, *answer) &&
+            request.http->memory().is_empty())
             require_response_memory(request, answer->body.size());
         // An outage may have delayed the read.
         if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())

@@ -149,6 +149,8 @@ answer_t read_stream(exchange& request) {
     const bool is_at_head = (offset == "-1" ? bounds.horizon : wanted.start.value) == bounds.head;
     if (mode == read_mode::long_poll && is_at_head && !bounds.is_closed)
         wanted.kind = read_kind::long_poll;
+    // A mirror would answer a page that starts ahead of its copy, instead of reporting a gap.
+    if (wanted.start.value > bounds.head) wanted.kind = read_kind::long_poll;
     if (mode == read_mode::event_stream) wanted.kind = read_kind::live;
     const auto format = read_content(start.state.type).format();
     opened_read opened = co_await open_read(request, std::move(wanted), format);

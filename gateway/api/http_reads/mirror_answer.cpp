@@ -4,6 +4,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/read/open_read.hpp"
 #include "api/read/replica_wait.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
@@ -20,14 +21,15 @@ constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 
 /// A mirror that has copied from the primary would take a lagging standby for a restored store.
 boost::asio::awaitable<void> await_copied(exchange& request, const mirror::question& asked) {
-    const auto requested_at = std::chrono::steady_clock::now();
-    const auto position = parse_position(asked.position).value_or(journal_position());
-    co_await await_position(request.shard, position, requested_at);
+    subscribe_request read{.pattern = pattern_request{{}, parse_position(asked.position)}};
+    co_await admit_read(request.shard, request.rights, read);
+    read.pattern.reset();
     for (const auto& [stream, after] : asked.cursors) {
         if (!store::is_valid_name(stream) || !request.rights.may(auth::right::subscribe, stream))
             continue;
-        const expected_stream expected{stream, after, "", false, requested_at};
-        co_await await_stream(request.shard, expected);
+        read.stream = stream;
+        read.start = {store::start_kind::after, after};
+        co_await admit_read(request.shard, request.rights, read);
     }
 }
 

@@ -26,7 +26,7 @@ boost::asio::awaitable<void> await_copy(hub& owner, const subscribe_request& req
             store::errc::unavailable, "this mirror's copy has diverged from its upstream"
         );
     const offset_t known = request.known_head();
-    const auto until = std::chrono::steady_clock::now() + mirrored.ahead_wait;
+    const auto until = request.received_at + mirrored.ahead_wait;
     for (auto time = 5ms; known > 0; time = std::min(2 * time, 250ms)) {
         const bool is_late = std::chrono::steady_clock::now() >= until;
         // The state is read first, because the mirror stores the events before it updates it.

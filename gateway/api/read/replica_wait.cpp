@@ -45,14 +45,17 @@ awaitable<void> await_replay(
     }
 }
 
-awaitable<bool> has_replayed_stream(hub& shard_hub, const expected_stream& expected) {
-    const store::stream_bounds bounds = co_await shard_hub.reads.bounds(expected.name);
+awaitable<bool> has_replayed_stream(hub& shard_hub, const subscribe_request& request) {
+    // A backward page would leave a hole if the standby lacked the events just before its end.
+    const store::offset_t head = request.through.value_or(request.known_head());
+    const bool must_exist = has_fixed_end(request.kind);
+    if (head == 0 && request.epoch.empty() && !must_exist) co_return true;
+    const store::stream_bounds bounds = co_await shard_hub.reads.bounds(request.stream);
     // A later epoch comes either from a restore, or from a recreation, which continues after the
     // head. Any other epoch is an earlier one.
-    if (!expected.epoch.empty() && expected.epoch != bounds.epoch)
-        co_return !store::is_renewed(expected.epoch) && expected.head > 0 &&
-            expected.head < bounds.head;
-    co_return bounds.head >= expected.head && (bounds.exists || !expected.must_exist);
+    if (!request.epoch.empty() && request.epoch != bounds.epoch)
+        co_return !store::is_renewed(request.epoch) && head > 0 && head < bounds.head;
+    co_return bounds.head >= head && (bounds.exists || !must_exist);
 }
 
 bool includes_position(const journal_position& head, journal_position position) {
@@ -73,33 +76,14 @@ awaitable<bool> has_replayed_position(shard_services& shard, const journal_posit
 
 } // namespace
 
-awaitable<void> await_stream(shard_services& shard, expected_stream expected) {
-    if (expected.head == 0 && expected.epoch.empty() && !expected.must_exist) co_return;
-    const auto has_arrived = [&] { return has_replayed_stream(shard.hub, expected); };
-    co_await await_replay(shard, expected.requested_at, has_arrived);
-}
-
-awaitable<void> await_position(
-    shard_services& shard,
-    journal_position position,
-    std::chrono::steady_clock::time_point requested_at
-) {
-    if (position.epoch.empty()) co_return;
-    const auto has_arrived = [&] { return has_replayed_position(shard, position); };
-    co_await await_replay(shard, requested_at, has_arrived);
-}
-
 awaitable<void> await_start(shard_services& shard, const subscribe_request& request) {
-    if (request.pattern)
-        return await_position(
-            shard, request.pattern->after.value_or(journal_position()), request.received_at
-        );
-    // A backward page would leave a hole if the standby lacked the events just before its end.
-    const store::offset_t head = request.through.value_or(request.known_head());
-    return await_stream(
-        shard,
-        {request.stream, head, request.epoch, has_fixed_end(request.kind), request.received_at}
-    );
+    const auto& pattern = request.pattern;
+    if (pattern && (!pattern->after || pattern->after->epoch.empty())) co_return;
+    const auto has_arrived = [&] {
+        return pattern ? has_replayed_position(shard, *pattern->after)
+                       : has_replayed_stream(shard.hub, request);
+    };
+    co_await await_replay(shard, request.received_at, has_arrived);
 }
 
 } // namespace streamld::api

@@ -179,7 +179,8 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
     if (type == "Publish" && connection_->memory().budget() != nullptr) {
         const std::size_t bytes = connection_->message().size() + publish_overhead_bytes;
-        const bool has_memory = co_await connection_->reserve(bytes, 0);
+        bool has_memory = connection_->memory().try_reserve(net::memory_use::request, bytes);
+        if (!has_memory) has_memory = co_await connection_->reserve(bytes, 0);
         if (!has_memory) co_return;
         connection_->memory().fit_body(bytes);
     }

@@ -64,6 +64,7 @@ test("a mirror that lags tells a reader that is ahead to retry, on every transpo
   await ready(edge);
   await until(async () => (await poll(edge, 4002)).json.reason === "ahead", "a gap while both are up to date");
   const { epoch } = await streamInfo(origin, "s");
+  assert.equal((await call(edge, "GET", `/ds/s?offset=0000000000004002_${epoch}`)).status, 410);
 
   await fill(origin, "s", 4001);
   await shows(middle, "lag_events", 1);

@@ -5,11 +5,13 @@
 // A gateway with --read-only on a streaming hot standby. The tests share the servers and run in order; the last ones fail over.
 
 import assert from "node:assert/strict";
+import { text } from "node:stream/consumers";
 import { after, afterEach, before, describe, test } from "node:test";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
-import { assertProblem, at, call, fill, publish, streamInfo } from "../../support/http.mjs";
+import { assertProblem, at, call, fill, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { PostgresServer, psqlOk, serverVersion, withSql } from "../../support/postgres.mjs";
+import { openRequest } from "../../support/protocol.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { capturedTable } from "../../support/staleness.mjs";
 import { firstItem, liveTransports, transports } from "../../support/transports.mjs";
@@ -19,7 +21,7 @@ import { withWs } from "../../support/websocket.mjs";
 const json = { accept: "application/json", "content-type": "application/json" };
 const common = ["--shards", "1", "--durable-streams", "/ds"];
 const get = (gateway, path) => call(gateway, "GET", path, { headers: json, fresh: true });
-const sql = (server, text) => withSql(server.url(), (session) => session.value(text));
+const sql = (server, statement) => withSql(server.url(), (session) => session.value(statement));
 const status = async (gateway) => (await get(gateway, "/readyz")).json.replica;
 const untilState = (gateway, state) => until(async () => (await status(gateway))?.state === state, `the state ${state}`);
 const untilHead = (gateway, stream, head) => until(async () => (await get(gateway, at(stream))).json.head === head, `${stream} at ${head}`);
@@ -206,6 +208,22 @@ describe("a read replica", () => {
       for (const answer of await readAll(impatient)) assertProblem(answer, 503, "store-unavailable");
       await session.run("COMMIT");
       for (const answer of await waiting) assert.match(answer.text, /GapSignal/);
+    });
+  });
+
+  test("does not complete a range that a deletion without a position has cut", async () => {
+    for (let batch = 0; batch < 4; batch += 1) await publishBatch(writer, "cut", Array(100).fill(`"${"x".repeat(60_000)}"`));
+    await afterPattern(writer, "cut"); // Assigns the positions.
+    await untilHead(impatient, "barrier", await publish(writer, "barrier", 1));
+    const headers = { accept: "application/x-ndjson" };
+    const paused = await openRequest(impatient, { method: "GET", path: "/events?prefix=cut", headers, fresh: true }).response;
+
+    await withSql(primary.url(), async (session) => {
+      await session.run("BEGIN; SELECT pg_advisory_xact_lock(1400130628, -3)"); // Blocks assign_positions().
+      await call(writer, "DELETE", at("cut"));
+      await untilHead(impatient, "barrier", await publish(writer, "barrier", 2));
+
+      await assert.rejects(text(paused));
     });
   });
 
