@@ -222,6 +222,19 @@ status_problem slow_store_problem() {
     };
 }
 
+void add_memory_problem(status_problems& found, const shared_limits& limits) {
+    if (limits.memory_refused_at.load() <
+        std::chrono::steady_clock::now() - std::chrono::minutes(1))
+        return;
+    found.push_back({
+        .type = "memory-budget-exhausted",
+        .severity = status_severity::warning,
+        .description =
+            "large requests were refused in the last minute, because others held the memory budget",
+        .remedy = "raise the container's memory limit, or look for slow uploads and downloads",
+    });
+}
+
 /// These checks use only the gateway's memory, so they also work while the store is unavailable.
 status_problems known_problems(shared_services& shared, const access& rights) {
     status_problems found;
@@ -236,6 +249,7 @@ status_problems known_problems(shared_services& shared, const access& rights) {
     add_revocation_problems(found, shared.authenticator);
     add_capture_problems(found, shared.fanout.captures(), rights);
     add_schema_problems(found, shared.schema_rules, rights);
+    add_memory_problem(found, shared.limits);
     return found;
 }
 

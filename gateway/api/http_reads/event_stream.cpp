@@ -89,6 +89,9 @@ void follow_named(
 } // namespace
 
 answer_t answer_event_stream(exchange& request, std::vector<std::string> streams) {
+    // A refusal takes precedence over a gap or an invalid option of another stream.
+    for (const std::string& stream : streams)
+        require_read_permission(request.rights, {stream});
     event_stream_start start = read_event_stream_start(request, streams);
     const sse_options& options = start.options;
     net::response head = event_stream_head();

@@ -22,7 +22,7 @@ constexpr std::array<refusal_words, limit_count> refusals{{
     {"refusing publishes: --publish-rate was reached",
      "you exceeded the publish rate limit and nothing was stored; retry later"},
     {"refusing large requests: the memory budget is in use; raise the container's memory limit",
-     "the gateway has no memory for this request at the moment, and stored nothing; retry later"},
+     "the gateway has no memory for this request now; retry later, or use a smaller batch or page"},
 }};
 
 } // namespace
@@ -30,6 +30,7 @@ constexpr std::array<refusal_words, limit_count> refusals{{
 problem shared_limits::refuse(limit reached, probes& shard_probes) {
     const auto which = static_cast<std::size_t>(reached);
     shard_probes.refused(reached);
+    if (reached == limit::memory) memory_refused_at = std::chrono::steady_clock::now();
     warnings[which].happened("api", refusals[which].warning);
     return {kind::too_many_requests, refusals[which].detail};
 }

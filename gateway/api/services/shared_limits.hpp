@@ -21,6 +21,8 @@ struct shared_limits {
     publish_rates rates;                        // --publish-rate
     waiting_publishes waiting;                  // --max-waiting-publishes
     const net::memory_budget* memory = nullptr; // Null without a memory limit.
+    std::atomic<std::chrono::steady_clock::time_point> memory_refused_at{
+        std::chrono::steady_clock::time_point::min()};
     std::array<log::frequent_warning, limit_count> warnings;
 
     /// Counted, and in the log at most once a minute. For the client: what to do.

@@ -147,6 +147,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
   it("stalled clients delay large requests, but not small ones, live events or health checks", async (t) => {
     const gateway = await startInContainer(t, "--websocket-compression", "on");
     assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
+    await publishBatch(gateway, "medium", Array(10).fill(text(14_000)));
     const stalled = [await stallUpload(t, gateway, 16 * mebibyte), await stallUpload(t, gateway, Math.floor((16 * mebibyte) / 3))];
     await until(async () => (await reserved(gateway, "large_requests")) > 63 * mebibyte, "the uploads to take their pool");
     stalled.push(...(await Promise.all(times(10, () => stall(t, gateway, "GET /streams/history/events HTTP/1.1")))));
@@ -179,6 +180,8 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       assertProblem(answer, 429, "too-many-requests");
       assert.ok(answer.headers["retry-after"]);
     }
+    assert.match((await call(gateway, "GET", "/streamld/status")).text, /memory-budget-exhausted/);
+    assert.equal((await call(gateway, "GET", at("medium", "/events"))).json.events.length, 10);
     for (const stream of ["refused", "paused"]) assert.equal((await call(gateway, "GET", at(stream))).status, 404);
     for (const socket of stalled) socket.destroy();
     await Promise.all(paused);
