@@ -43,10 +43,8 @@ public:
     /// Nothing was there, and nothing has come yet.
     [[nodiscard]] bool is_waiting() const noexcept { return was_caught_up_ && count_ == 0; }
 
-    /// The page has events, and the head ended it rather than a limit.
-    [[nodiscard]] bool has_reached_head() const noexcept {
-        return was_caught_up_ && count_ > 0 && wants_more();
-    }
+    /// The head ended the page rather than a limit.
+    [[nodiscard]] bool has_reached_head() const noexcept { return was_caught_up_ && wants_more(); }
 
     [[nodiscard]] bool is_full() const noexcept { return count_ >= limit_; }
 
