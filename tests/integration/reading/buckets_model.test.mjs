@@ -37,7 +37,7 @@ function randomValue() {
 
 /** Returns a JSON value and its meaning in milliseconds. */
 function randomTime() {
-  if (chance(0.05)) return [pick(undefined, null, "soon", "2026-02-30", 1e18, {}), undefined];
+  if (chance(0.05)) return [pick(undefined, null, "soon", "2026-02-30", 1e20, {}), undefined];
   const ms = pick(Date.UTC(1931, 4, 5), 0, Date.UTC(2024, 1, 29)) + between(-50, 50) * pick(1, 1000, 3_600_007);
   if (chance(0.1)) return [iso(ms).slice(0, 10), Math.floor(ms / dayMs) * dayMs];
   const texts = [iso(ms), iso(ms + 19_800_000).replace("Z", "+05:30"), iso(ms).replace("T", " ").replace("Z", "")];
