@@ -147,9 +147,10 @@ async function compareRead(gateway, events, [path, role, readable], [filter, pas
 async function compareRandomRead(gateway, events, trimmed) {
   const subject = pick(...subjects);
   const query = randomQuery(events);
-  const { incomplete } = await compareRead(gateway, events, subject, chance(0.5) ? pick(...filters) : noFilter, query);
-  if (!subject[2].some((stream) => trimmed.includes(stream))) assert.equal(incomplete, undefined);
-  else if (query.time || !query.since) assert.deepEqual(incomplete, ["trimmed"]);
+  const { incomplete = [], untimed } = await compareRead(gateway, events, subject, chance(0.5) ? pick(...filters) : noFilter, query);
+  const skipped = untimed ? ["untimed"] : [];
+  if (!subject[2].some((stream) => trimmed.includes(stream))) assert.deepEqual(incomplete, skipped);
+  else if (query.time || !query.since) assert.deepEqual(incomplete, ["trimmed", ...skipped]);
 }
 
 test(`buckets equal a plain computation, with STREAMLD_SEED=${seed}`, async (t) => {
