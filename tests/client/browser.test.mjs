@@ -203,7 +203,7 @@ describe("in a browser, the client", () => {
 
   it("opens one WebSocket for a list and a table from the served modules", async (t) => {
     const gateway = await startGateway(t);
-    await publish(gateway, "s", 1, { query: "?key=k" });
+    for (const stream of ["list", "table"]) await publish(gateway, stream, 1, { query: "?key=k" });
     const page = await open(t, plain(gateway));
     let sockets = 0;
     page.on("websocket", () => sockets++);
@@ -211,7 +211,7 @@ describe("in a browser, the client", () => {
     await page.evaluate(async () => {
       const { createStreamStore } = await import("/streamld/store.js");
       const { createStreamCollection } = await import("/streamld/collection.js");
-      window.views = [createStreamStore("s"), createStreamCollection("s")];
+      window.views = [createStreamStore("list"), createStreamCollection("table")];
       for (const view of window.views) view.subscribe(() => {});
     });
     await page.waitForFunction(() => window.views[0].getSnapshot().events.length === 1 && window.views[1].getSnapshot().rows.size === 1);
