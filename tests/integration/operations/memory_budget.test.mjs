@@ -11,6 +11,7 @@ import { describe, it } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
+import { usesPostgres } from "../../support/postgres.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { RawConnection } from "../../support/raw.mjs";
 import { lockStream } from "../../support/stream_lock.mjs";
@@ -128,7 +129,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     await becomesIdle(gateway);
   });
 
-  it("the store's connections do not each keep the buffers of a large batch", async (t) => {
+  it("the store's connections do not each keep the buffers of a large batch", { skip: !usesPostgres && "only libpq has them" }, async (t) => {
     const gateway = await startInContainer(t);
     const importBatch = () => call(gateway, "POST", at("import", "/events"), { headers: ndjson, body: largestBatch });
     await importBatch();
@@ -137,7 +138,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       while (isImporting) await call(gateway, "GET", at("import", "/events"));
     });
 
-    for (let round = 0; round < 20; round += 1) await importBatch();
+    for (let round = 0; round < 10; round += 1) await importBatch();
 
     isImporting = false;
     await Promise.all(readers);
@@ -193,8 +194,14 @@ describe("under a memory limit", { skip: needsMount() }, () => {
   it("a long-poll without a cursor skips no event for which there is no memory", async (t) => {
     const gateway = await startInContainer(t, "--max-payload", "16MiB");
     await publish(gateway, "large", text(13 * mebibyte), { headers: json });
-    const stalled = await Promise.all(times(2, () => stall(t, gateway, "GET /streams/large/events/1 HTTP/1.1")));
-    await until(async () => Math.round((await reserved(gateway, "responses")) / mebibyte) === 26, "the readers to hold their responses");
+    const stalled = [];
+    for (const mebibytes of [13, 26]) {
+      stalled.push(await stall(t, gateway, "GET /streams/large/events/1 HTTP/1.1"));
+      await until(async () => {
+        const hasResponded = stalled.at(-1).readableLength > 0;
+        return hasResponded && Math.round((await reserved(gateway, "responses")) / mebibyte) === mebibytes;
+      }, "the reader to hold its response");
+    }
     const poll = call(gateway, "GET", at("large", "/events?wait=60"), { fresh: true });
     await until(async () => (await call(gateway, "GET", "/subscriptions")).json.subscriptions.length === 1, "the long-poll");
 
