@@ -2,10 +2,10 @@
 
 #include "store/open_store.hpp"
 #include "store/postgres/admin/carrier.hpp"
-#include "store/postgres/admin/migrate.hpp"
 #include "store/postgres/admin/verify.hpp"
 #include "store/postgres/epochs.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/schema/migrate.hpp"
+#include "store/postgres/schema/schema.hpp"
 #include "store/sqlite/admin/carrier.hpp"
 #include "store/sqlite/admin/file_copy.hpp"
 #include "store/sqlite/admin/migrate.hpp"

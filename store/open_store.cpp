@@ -2,7 +2,7 @@
 
 #include "store/common/validating_engine.hpp"
 #include "store/postgres/postgres_engine.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/schema/schema.hpp"
 #include "store/sqlite/schema.hpp"
 #include "store/sqlite/sqlite_engine.hpp"
 

@@ -5,12 +5,12 @@
 
 #include "store/common/closer.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/appender.hpp"
-#include "store/postgres/health_checks.hpp"
-#include "store/postgres/journal.hpp"
-#include "store/postgres/sweeper.hpp"
-#include "store/postgres/transaction.hpp"
-#include "store/postgres/watcher.hpp"
+#include "store/postgres/admin/health_checks.hpp"
+#include "store/postgres/append/appender.hpp"
+#include "store/postgres/append/transaction.hpp"
+#include "store/postgres/read/journal_table.hpp"
+#include "store/postgres/retention/sweeper.hpp"
+#include "store/postgres/watch/watcher.hpp"
 
 #include <atomic>
 #include <mutex>

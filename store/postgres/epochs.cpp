@@ -2,7 +2,7 @@
 
 #include "store/common/epoch.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sql_files.hpp"
 

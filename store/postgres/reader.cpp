@@ -40,7 +40,7 @@ awaitable<found_moments> find_moments(
     array_builder wanted(type_oid::int8);
     for (const std::int64_t moment : moments)
         wanted.add(moment);
-    query what(query_file("find_moments"));
+    query what(query_file("read/find_moments"));
     what.text(stream).array(std::move(wanted));
     const result rows = co_await ask(db, std::move(what), deadline);
     found_moments found;

@@ -1,9 +1,9 @@
 #include "store/postgres/retention_reads.hpp"
 
-#include "store/postgres/index_plans.hpp"
 #include "store/postgres/libpq/column_arrays.hpp"
+#include "store/postgres/libpq/index_plans.hpp"
 #include "store/postgres/reader.hpp"
-#include "store/postgres/rules.hpp"
+#include "store/postgres/rule_tables.hpp"
 #include "store/postgres/sql_files.hpp"
 
 #include <charconv>
@@ -34,7 +34,7 @@ query inspect_query(const std::vector<ruled_stream>& streams, std::int64_t now) 
             rule.keep_latest,
             rule.expire_after.has_value()
         );
-    query select = rows.to_query(query_file("inspect_streams"));
+    query select = rows.to_query(query_file("retention/inspect_streams"));
     select.text(occupied_attribute).text(protected_stream_prefix);
     return select;
 }
@@ -71,7 +71,7 @@ awaitable<void> find_captured_streams(
         if (states[i].info.bounds.exists && may_have_expired(streams[i].rule, states[i].info, now))
             expired.add_row(states[i].info.stream, static_cast<std::int64_t>(i));
     std::vector<query> select;
-    expired.append_query(select, query_file("captured_streams"));
+    expired.append_query(select, query_file("retention/captured_streams"));
     if (select.empty()) co_return;
     query probe(can_read_captures);
     const result can_read = co_await ask(db, std::move(probe), deadline);
@@ -102,7 +102,7 @@ read_size_lists(connection& db, std::vector<size_request> ranges, deadline_t dea
     column_arrays wanted{type_oid::text, type_oid::int8, type_oid::int8};
     for (const size_request& range : ranges)
         wanted.add_row(range.stream, range.after, range.through);
-    query select = wanted.to_query(query_file("payload_sizes"));
+    query select = wanted.to_query(query_file("retention/payload_sizes"));
     const result rows = co_await ask_with_index_plans(db, std::move(select), deadline);
     size_lists sizes(ranges.size());
     for (int row = 0; row < rows.rows(); ++row)

@@ -7,8 +7,10 @@
 
 namespace streamld::store::postgres {
 
-std::string sql_file(std::string_view path, std::string_view variables) {
-    std::istringstream lines(std::string(embedded_sql("postgres/sql/" + std::string(path))));
+namespace {
+
+std::string expand_file(const std::string& path, std::string_view variables) {
+    std::istringstream lines((std::string(embedded_sql(path))));
     std::string sql;
     bool is_active = true;
     for (std::string line; std::getline(lines, line);) {
@@ -19,9 +21,15 @@ std::string sql_file(std::string_view path, std::string_view variables) {
         else if (line == "\\endif")
             is_active = true;
         else if (is_active)
-            sql += (line.starts_with("\\ir ") ? sql_file(line.substr(4), variables) : line) + '\n';
+            sql += (line.starts_with("\\ir ") ? sql_file(line.substr(4)) : line) + '\n';
     }
     return sql;
+}
+
+} // namespace
+
+std::string sql_file(const std::string& path) {
+    return expand_file("postgres/sql/" + path, {});
 }
 
 std::string query_file(const std::string& name, const std::string& variables) {
@@ -29,7 +37,7 @@ std::string query_file(const std::string& name, const std::string& variables) {
     std::string& statement = cache[name + variables];
     if (statement.empty()) {
         constexpr std::string_view header_end = " AS\n";
-        const std::string file = sql_file("queries/" + name + ".sql", variables);
+        const std::string file = expand_file("postgres/" + name + ".sql", variables);
         const auto start = file.find(header_end, file.find("PREPARE ")) + header_end.size();
         statement = file.substr(start, file.rfind(';') - start);
     }

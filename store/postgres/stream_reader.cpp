@@ -1,7 +1,7 @@
 #include "store/postgres/stream_reader.hpp"
 
 #include "store/postgres/deletion.hpp"
-#include "store/postgres/pages.hpp"
+#include "store/postgres/read/event_table.hpp"
 #include "store/postgres/reader.hpp"
 
 #include <utility>

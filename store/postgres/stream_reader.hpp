@@ -3,7 +3,7 @@
 // stream is missing it looks whether it was deleted. The engine owns it; any thread.
 
 #include "store/postgres/caller_lane.hpp"
-#include "store/postgres/restore_detector.hpp"
+#include "store/postgres/watch/restore_detector.hpp"
 
 #include <string>
 #include <vector>

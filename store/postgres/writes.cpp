@@ -1,9 +1,9 @@
 #include "store/postgres/writes.hpp"
 
 #include "store/common/refusals.hpp"
-#include "store/postgres/expiry.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/retention/expiry_table.hpp"
 
 #include <utility>
 

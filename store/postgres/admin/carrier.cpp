@@ -4,11 +4,11 @@
 #include "store/common/silent_observer.hpp"
 #include "store/options.hpp"
 #include "store/postgres/admin/transfer_reader.hpp"
-#include "store/postgres/event_columns.hpp"
+#include "store/postgres/append/event_columns.hpp"
 #include "store/postgres/libpq/column_arrays.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/postgres/rules.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/rule_tables.hpp"
+#include "store/postgres/schema/schema.hpp"
 
 namespace streamld::store::postgres {
 

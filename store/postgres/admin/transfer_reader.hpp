@@ -2,7 +2,7 @@
 // The queries of a carrier (store/transfer/carrier.hpp) that also work on format 1. Blocking; one
 // thread. Throws store::error.
 
-#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 #include "store/transfer/carrier.hpp"
 
 namespace streamld::store::postgres {

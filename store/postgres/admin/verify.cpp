@@ -1,8 +1,8 @@
 #include "store/postgres/admin/verify.hpp"
 
 #include "store/postgres/admin/verify_journal.hpp"
-#include "store/postgres/blocking_connection.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
+#include "store/postgres/schema/schema.hpp"
 #include "store/postgres/sql_files.hpp"
 
 #include <charconv>

@@ -3,7 +3,7 @@
 // Blocking; one thread.
 
 #include "store/postgres/admin/verify.hpp"
-#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 
 namespace streamld::store::postgres {
 

@@ -5,7 +5,7 @@
 #include "store/postgres/capture/script.hpp"
 #include "store/postgres/capture/shared_objects.hpp"
 #include "store/postgres/capture/state.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/schema/schema.hpp"
 
 namespace streamld::store::postgres {
 

@@ -1,7 +1,7 @@
 #include "store/postgres/capture/load.hpp"
 
 #include "store/postgres/capture/script.hpp"
-#include "store/postgres/index_plans.hpp"
+#include "store/postgres/libpq/index_plans.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -3,7 +3,7 @@
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/capture/state.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/postgres/restore_detector.hpp"
+#include "store/postgres/watch/restore_detector.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "store/postgres/capture/session.hpp"
 
 #include "store/postgres/queries.hpp"
-#include "store/postgres/schema.hpp"
+#include "store/postgres/schema/schema.hpp"
 
 #include <thread>
 

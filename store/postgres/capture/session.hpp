@@ -5,7 +5,7 @@
 
 #include "store/capture/database.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 
 #include <functional>
 

@@ -119,9 +119,11 @@ test("psql prepares every query file with each combination of its variables", as
   await db.run("CREATE TABLE item (id int PRIMARY KEY)");
   await command(["capture", url, "item"]);
 
-  for (const file of readdirSync(new URL("queries/", sources))) {
-    const sql = read(sources, `queries/${file}`);
-    let variants = [`${sql}\nDEALLOCATE ${file.replace(".sql", "")};\n`];
+  const files = readdirSync(new URL("..", sources), { recursive: true }).filter((file) => /^(?!sql\/|capture\/).*\.sql$/.test(file));
+  assert.ok(files.includes("read/read_pages.sql"));
+  for (const file of files) {
+    const sql = read(sources, `../${file}`);
+    let variants = [`${sql}\nDEALLOCATE ${file.match(/(\w+)\.sql$/)[1]};\n`];
     for (const name of new Set(sql.match(/(?<=^\\if :)\w+/gm)))
       variants = variants.flatMap((variant) => ["on", "off"].map((value) => `\\set ${name} ${value}\n${variant}`));
     await assert.doesNotReject(psqlOk(url, variants.join("")), file);

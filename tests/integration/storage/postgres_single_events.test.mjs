@@ -18,7 +18,7 @@ const follow = (db, after, count, bytes) => db.run("SELECT * FROM streamld.follo
 
 /** Returns a query file with its variables off. */
 const queryFile = (name) =>
-  readFileSync(new URL(`../../../store/postgres/sql/queries/${name}.sql`, import.meta.url), "utf8").replace(/^\\if.*?^\\else|^\\endif/gms, "");
+  readFileSync(new URL(`../../../store/postgres/read/${name}.sql`, import.meta.url), "utf8").replace(/^\\if.*?^\\else|^\\endif/gms, "");
 
 /** Appends events with payloads of these sizes as one journal entry. */
 const appendBatch = (db, stream, sizes) =>

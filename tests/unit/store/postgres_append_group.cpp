@@ -1,6 +1,6 @@
 // A group of publishes as parameters of append_events, and its answer. No server is asked.
 
-#include "store/postgres/append_group.hpp"
+#include "store/postgres/append/append_group.hpp"
 
 #include <boost/test/unit_test.hpp>
 

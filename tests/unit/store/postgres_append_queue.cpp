@@ -1,6 +1,6 @@
 // What may go into one group, and who is refused.
 
-#include "store/postgres/append_queue.hpp"
+#include "store/postgres/append/append_queue.hpp"
 
 #include <boost/test/unit_test.hpp>
 

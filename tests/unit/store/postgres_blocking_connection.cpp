@@ -1,7 +1,7 @@
 // engines: postgres
 
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 #include "support/postgres_server.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,6 +1,6 @@
 // Which statements a caller's transaction refuses, and whose fault a failure is.
 
-#include "store/postgres/callers_statement.hpp"
+#include "store/postgres/libpq/callers_statement.hpp"
 
 #include <boost/test/unit_test.hpp>
 

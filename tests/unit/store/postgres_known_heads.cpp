@@ -1,6 +1,6 @@
 // What the Postgres engine knows of the streams' heads, and when a number comes twice.
 
-#include "store/postgres/known_heads.hpp"
+#include "store/postgres/watch/known_heads.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,6 +1,6 @@
 // What a notification says; anybody may send one.
 
-#include "store/postgres/notifier.hpp"
+#include "store/postgres/watch/notifier.hpp"
 
 #include <boost/test/unit_test.hpp>
 

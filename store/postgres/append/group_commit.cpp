@@ -1,0 +1,130 @@
+#include "store/postgres/append/group_commit.hpp"
+
+#include "store/postgres/queries.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using clock = std::chrono::steady_clock;
+
+// How long a group may take on the server, whatever its members' patience.
+constexpr std::chrono::seconds group_least{1};
+constexpr std::chrono::seconds group_most{10};
+
+deadline_t limit_of(const append_list& members, std::chrono::milliseconds wait) {
+    const auto now = clock::now();
+    deadline_t latest = now + wait + group_least;
+    for (const auto& member : members)
+        latest = std::max(latest, member->deadline);
+    return std::min(latest, deadline_t(now + group_most));
+}
+
+/// A fault that one member may have brought in by itself (data, constraint or size).
+bool may_be_of_one(const postgres_fault& fault) {
+    constexpr std::array classes{"22", "23", "54"};
+    return std::any_of(classes.begin(), classes.end(), [&](const char* prefix) {
+        return fault.sqlstate().starts_with(prefix);
+    });
+}
+
+} // namespace
+
+void refuse_late(append_list& members, deadline_t now, error (*cause)()) {
+    append_list late;
+    for (auto& member : members)
+        if (member->deadline <= now) late.push_back(std::move(member));
+    if (late.empty()) return;
+    std::erase(members, nullptr);
+    refuse(late, std::make_exception_ptr(cause()));
+}
+
+// ---------------------------------------------------------------- a group
+
+boost::asio::awaitable<append_list>
+group_commit::run(connection& db, append_list members, std::chrono::milliseconds wait) {
+    std::vector<const checked_append*> group;
+    for (const auto& member : members)
+        group.push_back(&member->publish);
+    std::vector<query> pipeline;
+    pipeline.emplace_back(queries::begin);
+    if (wait.count() > 0) {
+        std::ranges::move(awaited_append_queries(group, wait), std::back_inserter(pipeline));
+    } else if (auto single = actions_.has_current_functions() ? append_one_query(group) : std::nullopt) {
+        pipeline.push_back(std::move(*single));
+    } else {
+        query& append = pipeline.emplace_back(append_query(group, wait));
+        // The variant for expiring keys has joins, which need a plan for the size of each group.
+        if (append.sql() == queries::append) append.allow_prepare();
+    }
+    pipeline.emplace_back(queries::commit);
+    std::optional<postgres_fault> fault;
+    std::vector<result> results;
+    try {
+        results = co_await db.exchange(std::move(pipeline), limit_of(members, wait));
+    } catch (const postgres_fault& caught) {
+        fault = caught;
+    }
+    if (!fault) {
+        const std::vector<append_answer> answers =
+            answers_for(group, results.at(results.size() - 2));
+        co_return settle(std::move(members), answers);
+    }
+    // The publishes are tried again, unless a table lock has used up the whole time of the group.
+    const bool has_run_out = wait.count() == 0 && fault->is_lock_timeout();
+    if (fault->which() == errc::busy && !has_run_out) co_return members;
+    if (members.size() > 1 && may_be_of_one(*fault)) {
+        append_list held = co_await run_singly(db, std::move(members), wait);
+        co_return held;
+    }
+    fail(members, *fault);
+    co_return members;
+}
+
+// So that whoever brought the fault in fails alone.
+boost::asio::awaitable<append_list>
+group_commit::run_singly(connection& db, append_list members, std::chrono::milliseconds wait) {
+    append_list held;
+    for (auto& member : members) {
+        append_list alone;
+        alone.push_back(std::move(member));
+        append_list left = co_await run(db, std::move(alone), wait);
+        std::move(left.begin(), left.end(), std::back_inserter(held));
+    }
+    co_return held;
+}
+
+append_list group_commit::settle(append_list members, const std::vector<append_answer>& answers) {
+    append_list held;
+    stored_publishes stored;
+    for (std::size_t i = 0; i < members.size(); ++i)
+        if (answers.at(i).verdict == append_verdict::stored)
+            stored.add(members[i]->publish, answers[i]);
+    // Where nothing was written, nothing is known of writing.
+    if (!stored.empty()) {
+        health_.good();
+        actions_.committed(stored.appends, std::move(stored.ended));
+    }
+    const answers_together batch;
+    for (std::size_t i = 0; i < members.size(); ++i) {
+        if (answers[i].verdict == append_verdict::held) {
+            held.push_back(std::move(members[i]));
+        } else if (const auto refusal = refusal_of(answers[i])) {
+            members[i]->done.fail(refusal);
+        } else {
+            members[i]->done.succeed(answers[i].outcome);
+        }
+    }
+    return held;
+}
+
+void group_commit::fail(append_list& members, const postgres_fault& fault) {
+    health_.bad(fault, fault.for_log());
+    actions_.failed(fault);
+    refuse(members, std::make_exception_ptr(error(fault.which(), fault.detail())));
+}
+
+} // namespace streamld::store::postgres

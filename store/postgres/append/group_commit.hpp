@@ -1,0 +1,49 @@
+#pragma once
+// Makes one group of publishes durable over a connection: one pipeline, one round trip, one commit.
+// Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
+
+#include "store/common/refusals.hpp"
+#include "store/common/write_health.hpp"
+#include "store/postgres/append/append_queue.hpp"
+#include "store/postgres/libpq/connection.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <span>
+
+namespace streamld::store::postgres {
+
+using commit_report = std::span<const store_observer::committed_append>;
+
+class group_commit {
+public:
+    struct actions {
+        std::function<void(commit_report, ended_streams)> committed;
+        std::function<void(const postgres_fault&)> failed;
+        std::function<bool()> has_current_functions;
+    };
+
+    group_commit(write_health& health, actions what) : health_(health), actions_(std::move(what)) {}
+
+    /// Answers all but those whose stream is held by another transaction, which come back. `wait`:
+    /// how long to wait for it, where all are of one stream; zero: not at all.
+    boost::asio::awaitable<append_list>
+    run(connection& db, append_list members, std::chrono::milliseconds wait);
+
+private:
+    boost::asio::awaitable<append_list>
+    run_singly(connection& db, append_list members, std::chrono::milliseconds wait);
+    append_list settle(append_list members, const std::vector<append_answer>& answers);
+    void fail(append_list& members, const postgres_fault& fault);
+
+    write_health& health_;
+    actions actions_;
+};
+
+/// Everybody whose deadline has passed is refused and taken out.
+void refuse_late(append_list& members, deadline_t now, error (*cause)() = &too_late);
+
+} // namespace streamld::store::postgres

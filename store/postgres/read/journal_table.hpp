@@ -1,0 +1,50 @@
+#pragma once
+// The journal (store/journal.hpp): publishers only queue their entries, so a reader first has
+// positions given to those that have committed. See sql/tables.sql. The engine's loop.
+
+#include "store/postgres/caller_lane.hpp"
+#include "store/postgres/watch/restore_detector.hpp"
+
+#include <cstdint>
+
+namespace streamld::store::postgres {
+
+enum class placing {
+    done,       // All that had committed has its position.
+    unfinished, // Another step is needed.
+    hindered,   // The server takes no writes, or another gateway is at it and was not waited for.
+};
+
+/// One bounded step, durable.
+boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline);
+
+/// At most one of its callers places entries at a time. Those who come meanwhile share the next
+/// step, and hold no connection while they wait.
+class journal_reader {
+public:
+    journal_reader(engine_loop& loop, restore_detector& restores)
+        : restores_(restores), step_ended_(loop.executor()) {}
+
+    boost::asio::awaitable<journal_page>
+    read(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
+
+    /// The same for a read-only engine, which relies on other engines to assign positions.
+    boost::asio::awaitable<journal_page>
+    read_only(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
+
+    /// As read(), in one call if the reader is near the journal's end.
+    boost::asio::awaitable<journal_tail>
+    follow(caller_lane& lane, journal_request request, deadline_t deadline);
+
+private:
+    [[nodiscard]] query page_query(const journal_request& request, bool with_deletions) const;
+    boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
+
+    restore_detector& restores_;
+    std::uint64_t steps_begun_ = 0;
+    std::uint64_t step_done_ = 0; // The newest one that left nothing.
+    bool is_placing_ = false;
+    signal step_ended_;
+};
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,264 @@
+#include "store/postgres/schema/schema.hpp"
+
+#include "store/common/secret.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/common/trouble.hpp"
+#include "store/postgres/capture/state.hpp"
+#include "store/postgres/queries.hpp"
+#include "store/postgres/schema/migrate.hpp"
+#include "store/postgres/schema/sequence_repair.hpp"
+#include "store/postgres/sql_files.hpp"
+#include "store/postgres/writes.hpp"
+
+#include <charconv>
+#include <thread>
+
+namespace streamld::store::postgres {
+
+// The connection check makes the server release its locks soon after the client is killed. Older
+// servers, and some platforms, lack the last two settings.
+const char* const begin_schema_change = R"(BEGIN ISOLATION LEVEL READ COMMITTED;
+SET LOCAL statement_timeout = 0;
+SET LOCAL lock_timeout = 0;
+SET LOCAL idle_in_transaction_session_timeout = '1min';
+SET LOCAL client_min_messages = warning;
+DO $$
+BEGIN
+    PERFORM set_config(name, '0', true) FROM pg_settings WHERE name = 'transaction_timeout';
+    BEGIN
+        SET LOCAL client_connection_check_interval = '1s';
+    EXCEPTION
+        WHEN undefined_object OR invalid_parameter_value THEN
+            NULL;
+    END;
+    PERFORM pg_advisory_xact_lock(1400130628, -1);
+END
+$$;
+)";
+
+namespace {
+
+constexpr int oldest_server = 130000;
+
+// to_regclass() uses a cache that can miss what was committed during the wait for the schema lock.
+constexpr const char* count_meta_tables = R"(
+SELECT count(*)
+FROM pg_class AS c
+JOIN pg_namespace AS n ON n.oid = c.relnamespace
+WHERE n.nspname = 'streamld' AND c.relname = 'meta')";
+
+constexpr const char* creation_advice = "; as the database owner, run: streamld sql --engine "
+                                        "postgres | psql -v ON_ERROR_STOP=1 <database>";
+
+/// Waits until a standby is promoted or receives the current schema from its primary.
+void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
+    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
+    while (std::chrono::steady_clock::now() < until && read_format(db) != current_format &&
+           db.ask("SELECT pg_is_in_recovery()").boolean(0, 0)) {
+        const error reason = db.refusal(
+            errc::unavailable,
+            "this standby has no streamld schema in the current format and has not been promoted "
+            "yet"
+        );
+        waiting.raise(reason, reason.detail());
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    waiting.clear();
+}
+
+void require_privilege_to_create(blocking_connection& db) {
+    const std::string missing = "the streamld schema is missing, and ";
+    if (is_read_only_session(db))
+        throw db.refusal(
+            errc::unavailable, missing + "the server is read-only at the moment" + creation_advice
+        );
+    const result may_create = db.ask("SELECT has_database_privilege(current_database(), 'CREATE') "
+                                     "OR to_regnamespace('streamld') IS NOT NULL");
+    if (!may_create.boolean(0, 0))
+        throw db.refusal(
+            errc::foreign,
+            missing + "the role " + db.user() + " may not create it" + creation_advice
+        );
+}
+
+void create_schema(blocking_connection& db) {
+    require_privilege_to_create(db);
+    try {
+        db.run_script(begin_schema_change);
+        // Another gateway may have been faster.
+        if (read_format(db) == 0) db.run_script(sql_file("create.sql"));
+        db.run_script(queries::commit);
+    } catch (const error& fault) {
+        if (fault.which() != errc::foreign) throw;
+        throw error(errc::foreign, fault.detail() + creation_advice);
+    }
+}
+
+/// Must be the session's last use, because a failure leaves its transaction aborted.
+std::string read_or_create_secret(blocking_connection& db) {
+    std::string known = db.ask(queries::find_secret).first_text();
+    if (!known.empty()) return known;
+    try {
+        // This does not wait for a lock or a standby, because the next start tries again.
+        db.ask(queries::begin);
+        db.run_script("SET LOCAL lock_timeout = '1s'; SET LOCAL synchronous_commit = local");
+        db.ask(queries::save_secret, {new_secret()});
+        db.run_script(queries::commit);
+        return db.ask(queries::find_secret).first_text(); // Another gateway may have been faster.
+    } catch (const error&) {
+        return {};
+    }
+}
+
+/// Waits until the current schema has arrived from the primary.
+void await_schema(blocking_connection& db, deadline_t until, store_observer& observer) {
+    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
+    while (read_format(db) != current_format) {
+        const error reason = db.refusal(
+            errc::unavailable,
+            "the streamld schema is missing or has an older format, and --read-only cannot change "
+            "it; start a gateway on the primary first"
+        );
+        if (std::chrono::steady_clock::now() >= until) throw reason;
+        waiting.raise(reason);
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    waiting.clear();
+}
+
+/// Without this, the first readers of a gateway would take a stale stream for a current one.
+void report_captures(blocking_connection& db, store_observer& observer) {
+    const capture_generation generation = capture_generation_of(db.ask(find_capture_generation));
+    if (generation == capture_generation::none) return;
+    try {
+        std::vector<query> pipeline =
+            begin_write(std::chrono::steady_clock::now() + std::chrono::seconds(1));
+        pipeline.emplace_back(capture_queries_for(generation).status);
+        pipeline.emplace_back(queries::commit);
+        observer.captures_inspected(
+            parse_capture_status(db.ask(std::move(pipeline)).at(2), generation)
+        );
+    } catch (const error&) {
+        // A locked table must not prevent the start. The capture's relay tries again.
+    }
+}
+
+} // namespace
+
+blocking_connection
+open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_observer& observer) {
+    blocking_connection db(where.with("application_name", "streamld setup"), timeout, observer);
+    if (db.raw().server_version() < oldest_server)
+        throw db.refusal(errc::foreign, "streamld requires Postgres 13 or later");
+    const std::string encoding = db.ask("SHOW server_encoding").text(0, 0);
+    if (encoding != "UTF8")
+        throw db.refusal(
+            errc::foreign,
+            "streamld requires a database with the encoding UTF8, but this one has " + encoding
+        );
+    return db;
+}
+
+bool is_read_only_session(blocking_connection& db) {
+    return db.ask("SELECT current_setting('transaction_read_only')::boolean").boolean(0, 0);
+}
+
+int read_format(blocking_connection& db) {
+    if (db.ask(count_meta_tables).integer(0, 0) == 0) return 0;
+    const std::string text =
+        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'").first_text();
+    int version = 0;
+    const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), version);
+    if (fault != std::errc() || end != text.data() + text.size() || version < 1)
+        throw db.refusal(
+            errc::foreign, "a schema named streamld exists, but it has no streamld schema_version"
+        );
+    if (version > current_format)
+        throw db.refusal(
+            errc::foreign,
+            "the schema has version " + text +
+                ", but the newest version that this program supports is " +
+                std::to_string(current_format) + "; use a newer streamld"
+        );
+    return version;
+}
+
+int current_revision() {
+    static const int revision = [] {
+        constexpr std::string_view marker = "IS 'revision ";
+        const std::string functions = sql_file("functions.sql");
+        return std::stoi(functions.substr(functions.rfind(marker) + marker.size()));
+    }();
+    return revision;
+}
+
+int read_revision(blocking_connection& db) {
+    return static_cast<int>(db.ask(queries::find_revision).integer(0, 0));
+}
+
+bool is_schema_only(blocking_connection& db) {
+    // A full dump loads its rows before it creates this trigger, which only format 2 has.
+    constexpr const char* find_trigger = R"(
+        SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass('streamld.meta') AND tgname = 'reject_format_1')";
+    constexpr const char* find_row =
+        "SELECT 1 FROM streamld.meta UNION ALL SELECT 1 FROM streamld.stream_identity LIMIT 1";
+    return db.ask(find_trigger).rows() > 0 && db.ask(find_row).rows() == 0;
+}
+
+void complete_schema_only(blocking_connection& db) {
+    db.run_script(begin_schema_change);
+    if (is_schema_only(db)) db.run_script(sql_file("initial_rows.sql"));
+    db.run_script(queries::commit);
+}
+
+std::string
+prepare_database(const dsn& where, const open_options& options, store_observer& observer) {
+    const auto until = std::chrono::steady_clock::now() + options.postgres.start_patience;
+    auto db = open_setup_session(where, options.postgres.start_patience, observer);
+    if (options.postgres.is_read_only) {
+        await_schema(db, until, observer);
+        db.run_script("SELECT streamld.first_queued()"); // Fails if the role lacks privileges.
+        if (!db.ask("SELECT pg_has_role('pg_read_all_stats', 'USAGE')").boolean(0, 0))
+            observer.warning(
+                "the database role lacks pg_read_all_stats, so a standby that cannot follow its "
+                "primary after a failover appears to be up to date; grant it on the primary"
+            );
+        report_captures(db, observer);
+        return db.ask(queries::find_secret).first_text();
+    }
+    if (db.ask("SELECT pg_is_in_recovery()").boolean(0, 0))
+        observer.warning("the database is a standby, so this gateway is not ready until it is "
+                         "promoted; to run a read replica, add --read-only");
+    await_promotion(db, until, observer);
+    if (read_format(db) == 0) create_schema(db);
+    if (read_format(db) < current_format) migrate_if_unused(db, options);
+    if (options.may_migrate) update_if_permitted(db, observer);
+    repair_sequences(db);
+    report_captures(db, observer);
+    return read_or_create_secret(db);
+}
+
+void require_openable(const dsn& where, std::chrono::milliseconds patience) {
+    silent_observer nobody;
+    auto db = open_setup_session(where, patience, nobody);
+    if (read_format(db) == 0) require_privilege_to_create(db);
+}
+
+std::string schema_script(bool with_roles) {
+    std::string script =
+        "-- Creates the streamld schema. The role that runs this script will own it:\n"
+        "--   streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 <database>\n\n";
+    script += begin_schema_change + sql_file("create.sql");
+    if (with_roles) script.append("\n").append(sql_file("roles.sql"));
+    return script + "\nCOMMIT;\n";
+}
+
+std::string additions_script() {
+    const std::string header =
+        "-- Migrates a streamld schema, as `streamld migrate` does. Older gateways stop working.\n"
+        "--   streamld sql --engine postgres --additions | psql -v ON_ERROR_STOP=1 <database>\n\n";
+    return header + begin_schema_change + "\n" + migration_sql() + "\n" + update_sql() +
+           "\nCOMMIT;\n";
+}
+
+} // namespace streamld::store::postgres
