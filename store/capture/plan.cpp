@@ -7,19 +7,19 @@
 
 namespace streamld::store {
 
-capture_record capture_record::from_row(const std::vector<std::string>& row) {
+capture_record capture_record::from_row(const capture_record_row& row) {
     capture_record record{
-        .stream = row.at(0),
-        .table = row.at(1),
-        .given_name = row.at(2),
-        .selection = row.at(3),
-        .key = parse_column_names(row.at(4)),
-        .columns = parse_column_names(row.at(5)),
-        .hidden_columns = parse_column_names(row.at(6)),
-        .is_active = row.at(7) == "1",
+        .stream = row.stream,
+        .table = row.table,
+        .given_name = row.given_name,
+        .selection = row.selection,
+        .key = parse_column_names(row.key),
+        .columns = parse_column_names(row.columns),
+        .hidden_columns = parse_column_names(row.hidden_columns),
+        .is_active = row.is_active == "1",
     };
-    if (row.at(8) == "traced") record.identity = column_identity::traced;
-    if (row.at(8) == "changed") record.identity = column_identity::changed;
+    if (row.identity == "traced") record.identity = column_identity::traced;
+    if (row.identity == "changed") record.identity = column_identity::changed;
     return record;
 }
 

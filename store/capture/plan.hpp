@@ -31,6 +31,19 @@ enum class column_identity {
     changed, // Some name denotes another column, but it is not known which.
 };
 
+/// The first members of capture_record, as text. The lists are JSON arrays.
+struct capture_record_row {
+    std::string stream;
+    std::string table;
+    std::string given_name;
+    std::string selection;
+    std::string key;
+    std::string columns;
+    std::string hidden_columns;
+    std::string is_active;
+    std::string identity;
+};
+
 /// What the store remembers of a capture, also after its removal. The lists are empty for a legacy
 /// capture.
 struct capture_record {
@@ -49,8 +62,7 @@ struct capture_record {
     capture_conditions conditions;
     bool has_disabled_triggers = false;
 
-    /// `row` has the members up to `identity`, as text.
-    static capture_record from_row(const std::vector<std::string>& row);
+    static capture_record from_row(const capture_record_row& row);
 
     [[nodiscard]] bool is_restricted() const noexcept { return selection != "*"; }
 

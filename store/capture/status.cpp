@@ -139,22 +139,19 @@ const capture_status* capture_list::find(std::string_view stream) const noexcept
     return next != begin() && next[-1].streams.contains(stream) ? &next[-1] : nullptr;
 }
 
-void capture_list::add_row(const std::vector<std::string>& row, capture_generation generation) {
-    enum { stream, table, columns, is_outdated, version, problem, changes, last_key, is_template };
-
-    if (empty() || back().stream != row.at(stream))
+void capture_list::add_row(const capture_status_row& row, capture_generation generation) {
+    if (empty() || back().stream != row.stream)
         push_back({
-            .stream = row.at(stream),
-            .streams = stream_range::of(row.at(stream), row.at(is_template) == "1"),
-            .table = row.at(table),
-            .columns = parse_column_names(row.at(columns)),
-            .is_outdated = row.at(is_outdated) == "1" || generation != capture_generation::current,
-            .version = row.at(version),
+            .stream = row.stream,
+            .streams = stream_range::of(row.stream, row.is_template == "1"),
+            .table = row.table,
+            .columns = parse_column_names(row.columns),
+            .is_outdated = row.is_outdated == "1" || generation != capture_generation::current,
+            .version = row.version,
         });
-    if (row.at(problem).empty()) return;
-    const bool is_closed_tenant = back().streams.is_prefix && row[problem] == "stream-closed";
-    back().problems.push_back(
-        {row[problem], std::stoll(row.at(changes)), row.at(last_key), is_closed_tenant}
+    if (row.problem.empty()) return;
+    const bool is_closed_tenant = back().streams.is_prefix && row.problem == "stream-closed";
+    back().problems.push_back({row.problem, std::stoll(row.changes), row.last_key, is_closed_tenant}
     );
 }
 

@@ -70,13 +70,26 @@ struct capture_status {
     friend bool operator==(const capture_status&, const capture_status&) = default;
 };
 
+/// A row of the view capture_status, as text. A flag is set if it is "1".
+struct capture_status_row {
+    std::string stream;
+    std::string table;
+    std::string columns;
+    std::string is_outdated;
+    std::string version;
+    std::string problem;
+    std::string changes;
+    std::string last_key;
+    std::string is_template;
+};
+
 /// In byte order of stream names.
 struct capture_list : std::vector<capture_status> {
     /// Returns the capture that publishes to the stream, or null.
     [[nodiscard]] const capture_status* find(std::string_view stream) const noexcept;
 
-    /// Adds a row of the view capture_status, as text. The rows must be ordered by stream.
-    void add_row(const std::vector<std::string>& row, capture_generation generation);
+    /// The rows must be ordered by stream.
+    void add_row(const capture_status_row& row, capture_generation generation);
 };
 
 /// Lists of column names are stored as JSON arrays.

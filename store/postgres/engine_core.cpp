@@ -1,7 +1,6 @@
 #include "store/postgres/engine_core.hpp"
 
-#include "store/postgres/queries.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 
@@ -34,7 +33,7 @@ engine_core::engine_core(const dsn& where, const open_options& chosen, store_obs
     : where_(where), listen_at_(listen_place(where, chosen.postgres.listen_url)),
       observer(given != nullptr ? *given : nobody_), options(chosen),
       connections(loop.executor(), where_, pool_limits_for(options.postgres)),
-      appends(loop, connections, options, publish_health, observer, incidents, actions(true)),
+      appends(loop, connections, options, publish_health, observer, incidents, make_hooks(true)),
       captures(
           loop,
           connections,
@@ -46,7 +45,16 @@ engine_core::engine_core(const dsn& where, const open_options& chosen, store_obs
           options
       ),
       changes(
-          loop, listen_at_, connections, {peers, restores, standby, captures}, observer, options
+          loop,
+          listen_at_,
+          connections,
+          {peers,
+           restores,
+           standby,
+           [this](std::string_view stream) { captures.note_growth(stream); },
+           [this] { captures.note_unknown_growth(); }},
+          observer,
+          options
       ) {
     connections.on_outage([this] { changes.note_outage(); });
     connections.admit_by([this](workload kind, deadline_t until, bool is_new) {
@@ -86,21 +94,27 @@ void engine_core::close_parts() {
     sweeps.close();
 }
 
-group_commit::actions engine_core::actions(bool is_in_order) {
-    group_commit::actions what;
-    what.committed = [this, is_in_order](commit_report stored, ended_streams ended) {
+commit_hooks engine_core::make_hooks(bool is_in_order) {
+    commit_hooks made;
+    made.committed = [this, is_in_order](commit_report stored, ended_streams ended) {
         if (!stored.empty()) observer.committed(stored);
         changes.saw_own(stored, is_in_order);
         changes.saw_own(ended);
         if (options.postgres.notify) peers.add(stored, ended);
         if (!ended.empty()) observer.grown(std::move(ended));
     };
-    what.failed = [this](const postgres_fault& fault) {
+    made.deleted = [this](const stream_deletion& deletion) {
+        changes.tell_deleted(deletion);
+        if (options.postgres.notify) peers.add_deletion(deletion.info.stream);
+    };
+    made.trimmed = [this](std::int64_t events) { sweeps.note_trim(events); };
+    made.failed = [this](const postgres_fault& fault) {
         if (fault.may_have_committed()) changes.poke();
         connections.renew_after(fault);
     };
-    what.has_current_functions = [this] { return restores.has_current_functions(); };
-    return what;
+    made.request_poll = [this] { changes.poke(); };
+    made.has_current_functions = [this] { return restores.has_current_functions(); };
+    return made;
 }
 
 /// A standby could be promoted between the check and a publish, so it gets no publish at all.
@@ -116,16 +130,18 @@ awaitable<void> engine_core::admit(workload kind, deadline_t until, bool is_new)
 awaitable<nothing> engine_core::probe(caller_lane& lane, deadline_t deadline) {
     if (is_read_only()) {
         auto read = [deadline](connection& db) {
-            return ask(db, query(queries::current_snapshot), deadline);
+            return ask(db, query(poll_position_sql), deadline);
         };
         co_await lane.run_on<result>(workload::watch, std::move(read), deadline, 2);
         co_await changes.look_after_outage(deadline, true);
         co_return nothing{};
     }
     if (publish_health.is_known_good() || probe_health_.is_known_good()) co_return nothing{};
-    auto touch = [deadline](connection& db) { return touch_probe(db, deadline); };
+    auto touch = [deadline](connection& db) {
+        return write_durably(db, query(write_probe_sql), deadline);
+    };
     try {
-        co_await lane.run_on<nothing>(workload::probe, std::move(touch), deadline, 1);
+        co_await lane.run_on<result>(workload::probe, std::move(touch), deadline, 1);
     } catch (const postgres_fault& fault) {
         probe_health_.bad(fault, fault.for_log());
         if (!fault.is_read_only()) throw;
@@ -170,9 +186,8 @@ awaitable<void> engine_core::monitor() {
 
 awaitable<void> engine_core::measure_size(deadline_t until) {
     const lease db = co_await connections.acquire(workload::watch, until);
-    query size(queries::store_size);
-    const result row = co_await ask(*db, std::move(size), until);
-    store_bytes_.store(static_cast<std::uint64_t>(row.integer(0, 0)), std::memory_order_relaxed);
+    const result size = co_await ask(*db, query(store_size_sql), until);
+    store_bytes_.store(size.one<std::uint64_t>(), std::memory_order_relaxed);
 }
 
 } // namespace streamld::store::postgres

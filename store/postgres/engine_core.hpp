@@ -27,9 +27,6 @@ public:
     /// The same without blocking the caller.
     boost::asio::awaitable<void> close();
 
-    /// `is_in_order`: the commits of a stream are reported in the order in which they happened.
-    [[nodiscard]] group_commit::actions actions(bool is_in_order);
-
     /// See engine::probe().
     boost::asio::awaitable<nothing> probe(caller_lane& lane, deadline_t deadline);
 
@@ -39,6 +36,9 @@ public:
     [[nodiscard]] bool is_read_only() const noexcept { return options.postgres.is_read_only; }
 
 private:
+    /// With `is_in_order`, the commits of a stream are reported in the order in which they
+    /// happened.
+    [[nodiscard]] commit_hooks make_hooks(bool is_in_order);
     void start();
     void close_parts();
     boost::asio::awaitable<void> admit(workload kind, deadline_t until, bool is_new);
@@ -56,15 +56,16 @@ public:
     write_health publish_health{observer, "publishes succeed again"};
     engine_loop loop;
     pool connections;
+    const commit_hooks hooks = make_hooks(false);
     appender appends;
-    transactions open_transactions{loop, connections, actions(false)};
+    transactions open_transactions{loop, connections, hooks};
     notifier peers{loop, connections};
     restore_detector restores{observer, is_read_only()};
     standby_monitor standby{observer};
     capture_relay captures;
     watcher changes;
     sweeper sweeps{loop, connections, restores, incidents};
-    journal_reader journal{loop, restores};
+    journal_reader journal{loop, restores, is_read_only() ? &standby : nullptr};
     health_checks checks{loop, connections, publish_health, captures};
 
 private:

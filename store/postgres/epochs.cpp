@@ -3,11 +3,8 @@
 #include "store/common/epoch.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/sql_files.hpp"
-
-#include <utility>
-#include <vector>
+#include "store/postgres/write_transaction.hpp"
 
 namespace streamld::store::postgres {
 
@@ -15,29 +12,26 @@ namespace {
 
 constexpr const char* later_than_any = "18446744073709551615"; // The greatest transaction number.
 
+// Serializes renewals. A process that has waited sees the earlier one in its next statement.
+constexpr const char* lock_epochs = "SELECT pg_advisory_xact_lock(1400130628, -2)";
+
 } // namespace
 
 std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds patience) {
     silent_observer nobody;
     blocking_connection db(dsn::parse(url), patience, nobody);
-    db.ask(queries::begin);
-    db.run_script(queries::lock_epochs);
-    const std::string prefix(renewed_epoch_prefix);
-    const result count = db.ask(query_file("renew_epochs"), {later_than_any, prefix});
-    db.run_script(queries::commit);
-    return count.integer(0, 0);
+    db.ask(begin_sql);
+    db.run_script(lock_epochs);
+    const result count = db.ask(query_file("renew_epochs"), later_than_any, renewed_epoch_prefix);
+    db.run_script("COMMIT");
+    return count.one<std::int64_t>();
 }
 
 boost::asio::awaitable<void>
 renew_epochs_once(connection& db, std::string known, deadline_t until) {
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(queries::lock_epochs);
-    pipeline.emplace_back(query_file("renew_epochs"))
-        .text(known.empty() ? "0" : known)
-        .text(renewed_epoch_prefix);
-    pipeline.emplace_back(queries::commit);
-    co_await db.exchange(std::move(pipeline), until);
+    query renew(query_file("renew_epochs"), known.empty() ? "0" : known, renewed_epoch_prefix);
+    auto opening = pipeline_of(begin_sql, lock_epochs);
+    co_await commit_with(db, std::move(opening), std::move(renew), until);
 }
 
 } // namespace streamld::store::postgres

@@ -1,22 +1,21 @@
 #include "store/postgres/postgres_engine.hpp"
 
-#include "store/common/json_text.hpp"
 #include "store/common/refusals.hpp"
 #include "store/postgres/append/amendment.hpp"
-#include "store/postgres/deletion.hpp"
+#include "store/postgres/capture/state.hpp"
+#include "store/postgres/consumer_table.hpp"
 #include "store/postgres/engine_core.hpp"
 #include "store/postgres/pattern_consumers.hpp"
 #include "store/postgres/read/event_table.hpp"
-#include "store/postgres/reader.hpp"
+#include "store/postgres/read/latest_finder.hpp"
+#include "store/postgres/read/start_finder.hpp"
 #include "store/postgres/retention/expiry_table.hpp"
+#include "store/postgres/retention/inspection.hpp"
 #include "store/postgres/retention/retention_batch.hpp"
-#include "store/postgres/retention_reads.hpp"
 #include "store/postgres/rule_tables.hpp"
 #include "store/postgres/schema/schema.hpp"
-#include "store/postgres/stream_reader.hpp"
-#include "store/postgres/writes.hpp"
-
-#include <optional>
+#include "store/postgres/stream_table.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 namespace streamld::store::postgres {
 
@@ -32,8 +31,7 @@ class postgres_engine final : public engine,
 public:
     postgres_engine(std::shared_ptr<engine_core> core, std::string secret, read_priority priority)
         : core_(std::move(core)), secret_(std::move(secret)),
-          lane_(core_->loop, core_->connections, core_->incidents, priority),
-          reader_(lane_, core_->restores) {
+          lane_(core_->loop, core_->connections, core_->incidents, priority) {
         if (core_->is_read_only())
             lane_.make_read_only([this] { core_->restores.require_no_loss(); });
     }
@@ -58,17 +56,22 @@ public:
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
-        return reader_.read(std::move(request), deadline);
+        std::vector<read_request> single(1, request);
+        auto pages = co_await read_many(std::move(single), request.bytes_max, deadline);
+        co_return std::move(pages.at(0));
     }
 
     awaitable<std::vector<event_page>> read_many(
         std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
     ) override {
-        return reader_.read_together(std::move(requests), bytes_max, deadline);
+        if (requests.empty()) return engine::read_many(std::move(requests), bytes_max, deadline);
+        return lane_.run_read<&read_pages>(
+            deadline, std::ref(core_->restores), std::move(requests), bytes_max
+        );
     }
 
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
-        return reader_.find_latest(std::move(request), deadline);
+        return lane_.run_read<&postgres::find_latest>(deadline, std::move(request));
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
@@ -81,7 +84,6 @@ public:
     }
 
     awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
-        if (core_->is_read_only()) return engine::follow_journal(std::move(request), deadline);
         auto work = [this, request = std::move(request), deadline] {
             return core_->journal.follow(lane_, request, deadline);
         };
@@ -90,7 +92,7 @@ public:
 
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
-        return lane_.run_read<&read_publish>(deadline, std::move(stream), std::move(key));
+        return lane_.run_read<&postgres::find_publish>(deadline, std::move(stream), std::move(key));
     }
 
     awaitable<std::vector<std::uint32_t>> payload_sizes(
@@ -102,44 +104,42 @@ public:
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
-        return lane_.run_read<&read_info>(deadline, std::move(stream));
+        return lane_.run_read<&find_stream>(deadline, std::move(stream));
     }
 
     awaitable<position>
     locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
-        return reader_.locate(std::move(stream), std::move(start), std::move(key), deadline);
+        return lane_.run_read<&locate_start>(
+            deadline, std::move(stream), std::move(start), std::move(key)
+        );
     }
 
     awaitable<found_moments> find_moments(
         std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
     ) override {
-        return reader_.find_moments(std::move(stream), std::move(moments), deadline);
+        return lane_.run_read<&postgres::find_moments>(
+            deadline, std::move(stream), std::move(moments)
+        );
     }
 
     awaitable<std::vector<stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, deadline_t deadline
     ) override {
-        // No name is anything else.
-        if (!is_plain_utf8(prefix)) co_return std::vector<stream_info>();
-        if (!is_plain_utf8(after)) throw error(errc::invalid_name, "the name is not UTF-8");
-        co_return co_await lane_.run_read<&list_streams>(
-            deadline, std::move(prefix), std::move(after), limit
-        );
+        return lane_.run_read<&list_streams>(deadline, std::move(prefix), std::move(after), limit);
     }
 
     awaitable<std::vector<stream_info>>
     named_streams(std::vector<std::string> names, deadline_t deadline) override {
-        std::erase_if(names, [](const std::string& name) { return !is_plain_utf8(name); });
-        return lane_.run_read<&read_named_streams>(deadline, std::move(names));
+        return lane_.run_read<&find_named_streams>(deadline, std::move(names));
     }
 
     awaitable<bool> lacks_captured_rows(std::string capture, deadline_t deadline) override {
-        return lane_.run_read<&find_trimmed_capture>(deadline, std::move(capture));
+        return lane_.run_read<&postgres::lacks_captured_rows>(deadline, std::move(capture));
     }
 
     awaitable<std::vector<offset_t>>
     deleted_heads(std::vector<std::string> names, deadline_t deadline) override {
-        return lane_.run_read<&read_deleted_heads>(deadline, std::move(names));
+        return lane_.run_read<&find_deleted_heads>(deadline, std::move(names));
     }
 
     awaitable<created> create(std::string stream, deadline_t deadline) override {
@@ -147,17 +147,11 @@ public:
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
-        auto work = [this, request = std::move(request), deadline](connection& db) {
-            return trim_and_sweep(db, request, deadline);
-        };
-        return lane_.write<trim_outcome>(std::move(work), deadline);
+        return lane_.run_write<&trim_stream>(deadline, hooks(), std::move(request));
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
-        auto work = [this, request = std::move(request), deadline](connection& db) {
-            return delete_and_tell(db, request, deadline);
-        };
-        return lane_.write<stream_info>(std::move(work), deadline);
+        return lane_.run_write<&postgres::delete_stream>(deadline, hooks(), std::move(request));
     }
 
     awaitable<std::vector<retention_rule>>
@@ -178,10 +172,7 @@ public:
 
     awaitable<std::vector<retention_result>>
     apply(std::vector<retention_action> batch, lock_policy locks, deadline_t deadline) override {
-        auto work = [this, batch = std::move(batch), locks, deadline](connection& db) {
-            return apply_and_report(db, batch, locks, deadline);
-        };
-        return lane_.write<std::vector<retention_result>>(std::move(work), deadline);
+        return lane_.run_write<&apply_retention>(deadline, hooks(), std::move(batch), locks);
     }
 
     awaitable<void> protect(std::string stream, deadline_t deadline) override {
@@ -189,10 +180,7 @@ public:
     }
 
     awaitable<bool> claim_leadership(leader_claim claim, deadline_t deadline) override {
-        auto work = [this, claim = std::move(claim), deadline](connection& db) {
-            return claim_and_poll(db, claim, deadline);
-        };
-        return lane_.write<bool>(std::move(work), deadline);
+        return lane_.run_write<&claim_retention_lease>(deadline, hooks(), std::move(claim));
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
@@ -227,7 +215,7 @@ public:
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        return lane_.run_write<&amend_stream>(deadline, core_->actions(false), std::move(request));
+        return lane_.run_write<&amend_stream>(deadline, hooks(), std::move(request));
     }
 
     awaitable<save_outcome> save_offset(
@@ -286,7 +274,7 @@ public:
     }
 
     awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        return lane_.run_write<&postgres::expire_due>(deadline, core_->actions(false), limit);
+        return lane_.run_write<&postgres::expire_due>(deadline, hooks(), limit);
     }
 
     awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
@@ -334,10 +322,7 @@ private:
     awaitable<journal_page>
     read_entries(journal_request request, bool with_deletions, deadline_t deadline) {
         auto work = [this, request = std::move(request), with_deletions, deadline] {
-            if (!core_->is_read_only())
-                return core_->journal.read(lane_, request, with_deletions, deadline);
-            core_->standby.require_advancing_journal();
-            return core_->journal.read_only(lane_, request, with_deletions, deadline);
+            return core_->journal.read(lane_, request, with_deletions, deadline);
         };
         return core_->loop.run<journal_page>(std::move(work));
     }
@@ -346,52 +331,11 @@ private:
         co_await lane_.run_write<&write_durably>(deadline, std::move(change));
     }
 
-    awaitable<stream_info>
-    delete_and_tell(connection& db, delete_request request, deadline_t deadline) {
-        const deleted_life gone =
-            co_await postgres::delete_stream(db, std::move(request), deadline);
-        report_deletion(gone);
-        co_return gone.info;
-    }
-
-    void report_deletion(const deleted_life& gone) {
-        core_->changes.tell_deleted(gone);
-        if (core_->options.postgres.notify) core_->peers.add_deletion(gone.info.stream);
-    }
-
-    awaitable<std::vector<retention_result>> apply_and_report(
-        connection& db, std::vector<retention_action> batch, lock_policy locks, deadline_t deadline
-    ) {
-        const bool is_current = core_->restores.has_current_functions();
-        applied_batch applied =
-            co_await apply_retention(db, std::move(batch), locks, is_current, deadline);
-        if (!applied.closed.empty()) core_->actions(false).committed({}, std::move(applied.closed));
-        for (const deleted_life& gone : applied.deleted)
-            report_deletion(gone);
-        for (const retention_result& each : applied.results)
-            if (each.horizon && each.removed_events > 0)
-                core_->sweeps.note_trim(each.removed_events);
-        co_return std::move(applied.results);
-    }
-
-    /// The leader must learn of all commits soon, even with a long poll interval.
-    awaitable<bool> claim_and_poll(connection& db, leader_claim claim, deadline_t deadline) {
-        const bool is_leader = co_await claim_retention_lease(db, std::move(claim), deadline);
-        if (is_leader) core_->changes.poke();
-        co_return is_leader;
-    }
-
-    awaitable<trim_outcome>
-    trim_and_sweep(connection& db, trim_request request, deadline_t deadline) {
-        trim_outcome outcome = co_await postgres::trim(db, request, deadline);
-        if (!request.dry_run && outcome.removed > 0) core_->sweeps.note_trim(outcome.removed);
-        co_return outcome;
-    }
+    [[nodiscard]] std::reference_wrapper<const commit_hooks> hooks() const { return core_->hooks; }
 
     const std::shared_ptr<engine_core> core_;
     const std::string secret_;
     caller_lane lane_;
-    stream_reader reader_;
 };
 
 } // namespace
@@ -420,7 +364,10 @@ std::unique_ptr<engine> open_postgres_engine(
             "--read-only requires a database URL with a single host; run one gateway per standby"
         );
     silent_observer nobody;
-    std::string secret = prepare_database(where, options, observer != nullptr ? *observer : nobody);
+    store_observer& audience = observer != nullptr ? *observer : nobody;
+    std::string secret = prepare_database(where, options, audience, [&](blocking_connection& db) {
+        report_captures(db, audience);
+    });
     return std::make_unique<postgres_engine>(
         std::make_shared<engine_core>(where, options, observer),
         std::move(secret),

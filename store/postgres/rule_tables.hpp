@@ -8,11 +8,13 @@
 
 namespace streamld::store::postgres {
 
+/// The columns of a retention_rule, from the table `r`.
+inline constexpr const char* rule_columns_sql = R"(
+    r.name, r.is_prefix, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
+    r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after)";
+
 [[nodiscard]] query set_rule_query(const retention_rule& rule);
 [[nodiscard]] query remove_rule_query(const retention_scope& scope);
-
-/// Reads the columns of retention_rule from is_prefix to close_after, starting at `first`.
-[[nodiscard]] retention_rule rule_in(const result& rows, int row, int first);
 
 /// Those of the kind of `from`, from its name on.
 boost::asio::awaitable<std::vector<retention_rule>>

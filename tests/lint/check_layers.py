@@ -15,12 +15,26 @@ BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
 
+POSTGRES_SHARED = {"store", "store/postgres/libpq", "store/postgres"}
+# Each directory of the Postgres engine, with the others that it may include.
+POSTGRES_SUBJECTS = {
+    "schema": [],
+    "watch": ["schema"],
+    "read": ["watch"],
+    "capture": ["schema", "watch"],
+    "append": ["read"],
+    "retention": ["append", "read", "watch"],
+    "admin": ["append", "capture", "read", "schema"],
+}
+
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
     "store": set(),
     "store/sqlite": {"store"},
     "store/postgres/libpq": {"store"},
     "store/postgres": {"store", "store/postgres/libpq"},
+    **{f"store/postgres/{subject}": POSTGRES_SHARED | {f"store/postgres/{name}" for name in below}
+       for subject, below in POSTGRES_SUBJECTS.items()},
     "gateway/base": set(),
     "gateway/metrics": {"base", "store"},
     "gateway/net": {"base", "metrics"},
@@ -55,9 +69,7 @@ BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
 # folder: the Boost libraries that it may use; the others may use any but Beast
 BOOST = {
     "store": BOOST_SMALL | {"json"},
-    "store/sqlite": BOOST_SMALL,
-    "store/postgres": BOOST_SMALL,
-    "store/postgres/libpq": BOOST_SMALL,
+    **{folder: BOOST_SMALL | {"pfr"} for folder in LAYERS if folder.startswith("store/")},
     "gateway/base": BOOST_SMALL | {"intrusive"},
 }
 
@@ -79,6 +91,14 @@ FENCED = {
 
 # What stands above the engines in store/, so that no arrow runs back up.
 ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
+
+# These files connect the directories of the Postgres engine, whose other files may not include them.
+POSTGRES_ENGINE = re.compile(r"store/postgres/(postgres_engine|engine_core)\.[ch]pp")
+
+# The calls that read a column by its number, and the files of the Postgres engine that may use them.
+COLUMN_BY_NUMBER = re.compile(
+    r"(\.|->)(read\(\w+, \w+, \w+\)|(boolean|bytes|integer|integer_or_null|is_null|flag|text)\([^)])")
+READS_BY_NUMBER = re.compile(r"store/postgres/(libpq/.*|append/append_group\.cpp|read/page_builder\.cpp)")
 
 # Pure text functions, which every layer may include.
 SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "store/common/json_text.hpp"}
@@ -106,6 +126,10 @@ def project_fault(path, folder, target):
     included = folder_of(target if target.startswith("store/") else f"gateway/{target}")
     if included == "gateway" or "/" not in target:
         return "project includes start at a layer, like \"store/event.hpp\" or \"hub/stream/cursor.hpp\""
+    if POSTGRES_ENGINE.fullmatch(path) and included.startswith("store/postgres"):
+        return None
+    if POSTGRES_ENGINE.fullmatch(target) and folder.startswith("store/postgres"):
+        return "a part of the engine may not include the engine"
     if included == folder or target in SHARED_TEXT:
         return None
     if re.match(r"store/(sqlite|postgres)", included) and not folder.startswith("store/"):
@@ -139,6 +163,9 @@ def faults_in(path, text):
     for call in re.finditer(r"shared\.engine\s*\.(\w+)", text):
         if folder.startswith("gateway/api") and call.group(1) not in UNLIMITED_OPERATIONS:
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: {call.group(1)}: read with exchange::read()"
+    if path.startswith("store/postgres/") and not READS_BY_NUMBER.fullmatch(path):
+        for call in COLUMN_BY_NUMBER.finditer(text):
+            yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: read rows with all(), first() or one()"
 
 
 def self_check():
@@ -167,6 +194,10 @@ def self_check():
         ("gateway/http_client/a.cpp", '"config/a.hpp"'), ("gateway/api/exchange/a.cpp", '"api/read/a.hpp"'),
         ("gateway/cli/client/a.cpp", '"cli/store/a.hpp"'), ("gateway/cli/doctor/a.cpp", '"cli/commands.hpp"'),
         ("gateway/cli/common/a.cpp", '"cli/client/a.hpp"'),
+        ("store/postgres/a.cpp", '"store/postgres/read/a.hpp"'),
+        ("store/postgres/watch/a.cpp", '"store/postgres/append/a.hpp"'),
+        ("store/postgres/a.cpp", '"store/postgres/engine_core.hpp"'),
+        ("store/postgres/read/a.cpp", '"store/postgres/engine_core.hpp"'),
     ]
     good = [
         ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
@@ -179,10 +210,12 @@ def self_check():
         ("gateway/api/http_reads/a.cpp", '"api/read/live_read.hpp"'),
         ("store/postgres/reader.cpp", '"store/postgres/libpq/query.hpp"'),
         ("store/postgres/libpq/result.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/options.hpp"'),
+        ("store/postgres/engine_core.hpp", '"store/postgres/read/a.hpp"'),
     ]
     for path, header in bad:
         assert list(faults_in(path, f"#include {header}\n")), f"planted fault not seen: {path} {header}"
     assert list(faults_in("gateway/api/a.cpp", "request.shared.engine.info(name)")), "planted read not seen"
+    assert list(faults_in("store/postgres/read/a.cpp", "rows.integer(0, 1)")), "planted column number not seen"
     for path, header in good:
         assert not list(faults_in(path, f"#include {header}\n")), f"false alarm: {path} {header}"
 

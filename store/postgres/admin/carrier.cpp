@@ -5,10 +5,9 @@
 #include "store/options.hpp"
 #include "store/postgres/admin/transfer_reader.hpp"
 #include "store/postgres/append/event_columns.hpp"
-#include "store/postgres/libpq/column_arrays.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/rule_tables.hpp"
 #include "store/postgres/schema/schema.hpp"
+#include "store/postgres/stream_table.hpp"
 
 namespace streamld::store::postgres {
 
@@ -21,13 +20,13 @@ constexpr const char* prefer_indexes = R"(
 SELECT set_config(name, 'off', true)
 FROM unnest(ARRAY['enable_seqscan', 'enable_bitmapscan', 'enable_hashjoin', 'enable_mergejoin', 'jit']) AS name)";
 
-// The columns of export_table::streams, but the last ones are the id, whether the stream has a head
-// row, and whether this transaction has inserted its name.
+// Returns a found_stream for each name.
 std::string find_streams(const std::string& locking) {
     return R"(
-SELECT u.name, i.epoch, coalesce(h.head, d.head), coalesce(h.horizon, d.head), h.is_closed, i.created_at,
-    h.last_event_at, coalesce(h.floor, d.head), h.purged_through, h.has_trimmed_snapshot, h.close_reason,
-    i.id, h.head IS NOT NULL, i.xmin = pg_current_xact_id_if_assigned()::xid AND i.id > coalesce(d.stream_id, 0)
+SELECT u.name, i.epoch, coalesce(h.head, d.head), coalesce(h.horizon, d.head), h.is_closed, coalesce(h.floor, d.head),
+    h.purged_through, h.has_trimmed_snapshot, h.close_reason, i.created_at, h.last_event_at,
+    i.id, h.head IS NOT NULL, d.head IS NOT NULL,
+    i.xmin = pg_current_xact_id_if_assigned()::xid AND i.id > coalesce(d.stream_id, 0)
 FROM unnest($1::text[]) AS u (name)
 LEFT JOIN LATERAL (SELECT *, xmin FROM streamld.stream_identity WHERE name = u.name LIMIT 1) AS i ON true
 LEFT JOIN LATERAL (SELECT * FROM streamld.deleted_stream WHERE name = u.name LIMIT 1) AS d ON true
@@ -123,6 +122,15 @@ constexpr const char* notify =
 
 } // namespace transfer_sql
 
+struct found_stream {
+    std::string name;
+    stream_row stream;
+    std::int64_t id = 0;
+    bool has_head = false;
+    bool was_deleted = false;
+    bool is_inserted = false; // This transaction has inserted the name.
+};
+
 /// Collects the rows of many pieces, so that each table needs only one statement.
 class piece_rows {
 public:
@@ -130,7 +138,7 @@ public:
     stream_info add(const stream_piece& piece, stream_info current, std::int64_t id, bool is_new) {
         const std::string old_epoch = current.bounds.epoch;
         if (const auto record = adopt_epoch(piece, current))
-            attributes_.add_row(id, std::string_view(previous_epoch_attribute), *record);
+            attributes_.add_row(id, previous_epoch_attribute, *record);
         const auto changed = state_after(piece, current);
         stream_info next = changed.value_or(current);
         const stream_bounds& bounds = next.bounds;
@@ -148,29 +156,33 @@ public:
                 bounds.purged_through,
                 bounds.has_trimmed_snapshot
             );
-        if (bounds.is_abandoned && !current.bounds.is_abandoned) abandoned_.add_row(next.stream);
+        if (bounds.is_abandoned && !current.bounds.is_abandoned) abandoned_.push_back(next.stream);
         add_contents(piece, id);
         return next;
     }
 
     [[nodiscard]] std::vector<query> take_queries() {
         std::vector<query> queries;
+        const auto add = [&](const char* sql, const auto& rows) {
+            if (!rows.empty()) queries.emplace_back(sql, rows);
+        };
         // The trigger renew_journal must see the new attributes and the old heads.
-        attributes_.append_query(queries, transfer_sql::upsert_attributes);
-        epochs_.append_query(queries, transfer_sql::update_epochs);
-        new_heads_.append_query(queries, transfer_sql::insert_heads);
-        heads_.append_query(queries, transfer_sql::update_heads);
-        replaced_.append_query(queries, transfer_sql::delete_events);
-        contents_.move_to(queries.emplace_back(events_.to_query(transfer_sql::insert_events)));
-        consumers_.append_query(queries, transfer_sql::upsert_consumers);
-        keys_.append_query(queries, transfer_sql::insert_idempotency_keys);
-        expiries_.append_query(queries, transfer_sql::upsert_expiries);
-        abandoned_.append_query(queries, postgres::queries::mark_abandoned);
+        add(transfer_sql::upsert_attributes, attributes_);
+        add(transfer_sql::update_epochs, epochs_);
+        add(transfer_sql::insert_heads, new_heads_);
+        add(transfer_sql::update_heads, heads_);
+        add(transfer_sql::delete_events, replaced_);
+        contents_.move_to(queries.emplace_back(transfer_sql::insert_events, events_));
+        add(transfer_sql::upsert_consumers, consumers_);
+        add(transfer_sql::insert_idempotency_keys, keys_);
+        add(transfer_sql::upsert_expiries, expiries_);
+        if (!abandoned_.empty()) queries.push_back(mark_abandoned_query(abandoned_));
         return queries;
     }
 
 private:
-    using enum type_oid;
+    using int8 = std::int64_t;
+    using text = std::string_view;
 
     void add_contents(const stream_piece& piece, std::int64_t id) {
         if (piece.replaced_through > 0)
@@ -189,24 +201,24 @@ private:
         for (const consumer_offset& consumer : piece.consumers)
             consumers_.add_row(id, consumer.consumer, consumer.offset);
         for (const idempotency_record& key : piece.idempotency_keys)
-            keys_.add_row(id, key.key, key.fingerprint, key.first, key.last, key.created_at);
+            keys_.add_row(id, key.key, bytea{key.fingerprint}, key.first, key.last, key.created_at);
         for (const auto& [name, value] : piece.attributes)
             attributes_.add_row(id, name, value);
         for (const auto& [key, offset, expires_at] : piece.expiries)
             expiries_.add_row(id, key, offset, expires_at);
     }
 
-    column_arrays epochs_{int8, text, int8};
-    column_arrays new_heads_{int8, int8, int8, boolean};
-    column_arrays heads_{int8, int8, int8, boolean, int8, int8, int8, boolean};
-    column_arrays replaced_{int8, int8, int8};
-    column_arrays events_{int8, int8, int8, boolean, boolean, text};
+    column_arrays<int8, text, int8> epochs_;
+    column_arrays<int8, int8, int8, bool> new_heads_;
+    column_arrays<int8, int8, int8, bool, int8, int8, int8, bool> heads_;
+    column_arrays<int8, int8, int8> replaced_;
+    column_arrays<int8, int8, int8, bool, bool, text> events_;
     content_columns contents_;
-    column_arrays consumers_{int8, text, int8};
-    column_arrays keys_{int8, text, bytes, int8, int8, int8};
-    column_arrays attributes_{int8, text, text};
-    column_arrays expiries_{int8, text, int8, int8};
-    column_arrays abandoned_{text};
+    column_arrays<int8, text, int8> consumers_;
+    column_arrays<int8, text, bytea, int8, int8, int8> keys_;
+    column_arrays<int8, text, text> attributes_;
+    column_arrays<int8, text, int8, int8> expiries_;
+    std::vector<std::string> abandoned_;
 };
 
 class postgres_carrier final : public carrier {
@@ -242,31 +254,28 @@ public:
     std::vector<stream_state> find(std::span<const std::string> streams) override {
         std::vector<stream_state> found;
         if (streams.empty()) return found;
-        column_arrays names{type_oid::text};
-        for (const std::string& name : streams)
-            names.add_row(name);
-        auto results = db_.ask(
-            {query(transfer_sql::prefer_indexes), names.to_query(transfer_sql::find_streams(""))}
+        const std::vector<std::string> names(streams.begin(), streams.end());
+        const auto results = db_.ask(
+            {query(transfer_sql::prefer_indexes), query(transfer_sql::find_streams(""), names)}
         );
-        for (const auto rows = rows_of(std::move(results[1])); rows->next();)
-            found.push_back({read_stream_row(*rows), !rows->integer_or_null(2)});
+        for (const found_stream& row : results.back().all<found_stream>())
+            found.push_back({row.stream.to_info(row.name), !row.has_head && !row.was_deleted});
         return found;
     }
 
     std::optional<std::string>
     attribute(const std::string& stream, const std::string& name) override {
-        query select(transfer_sql::find_attribute);
-        return first_text(select.text(stream).text(name));
+        return db_.ask(transfer_sql::find_attribute, stream, name).first<std::string>();
     }
 
     std::string note(const std::string& key) override {
-        query select("SELECT value FROM streamld.meta WHERE key = $1");
-        return first_text(select.text(key)).value_or("");
+        return db_.ask("SELECT value FROM streamld.meta WHERE key = $1", key)
+            .first<std::string>()
+            .value_or("");
     }
 
     void write_note(const std::string& key, const std::string& value) override {
-        query upsert(transfer_sql::upsert_note);
-        db_.ask(upsert.text(key).text(value));
+        db_.ask(transfer_sql::upsert_note, key, value);
     }
 
     void begin() override {
@@ -276,28 +285,27 @@ public:
 
     std::vector<journal_entry> write(const transfer_batch& batch) override {
         std::vector<journal_entry> entries = write_deletions(batch.deletions);
-        const auto locked = lock_streams(batch.pieces);
+        cursor locked(lock_streams(batch.pieces));
         piece_rows rows;
         for (const stream_piece& piece : batch.pieces) {
             if (!piece.stream.bounds.exists) continue;
+            const auto row = locked.next_row<found_stream>();
             // Without a head row, the stream is either new or has just been deleted.
-            if (!locked->next() || (!locked->flag(12) && !locked->flag(13)))
+            if (!row || (!row->has_head && !row->is_inserted))
                 throw somebody_else_publishes(piece.stream.stream);
-            const stream_info current = read_stream_row(*locked);
-            stream_ids_[current.stream] = locked->integer(11);
-            add_entries(
-                entries, current, rows.add(piece, current, locked->integer(11), !locked->flag(12))
-            );
+            const stream_info current = row->stream.to_info(row->name);
+            stream_ids_[current.stream] = row->id;
+            add_entries(entries, current, rows.add(piece, current, row->id, !row->has_head));
         }
         std::vector<query> queries = rows.take_queries();
         for (const retention_rule& rule : batch.rules)
             queries.push_back(set_rule_query(rule));
         for (const schema_rule& rule : batch.schemas)
             queries.push_back(set_schema_query(rule));
-        column_arrays saved{type_oid::text, type_oid::text, type_oid::text};
+        column_arrays<std::string_view, std::string_view, std::string_view> saved;
         for (const auto& [pattern, consumer, position] : batch.pattern_consumers)
             saved.add_row(pattern, consumer, position);
-        saved.append_query(queries, transfer_sql::upsert_pattern_consumers);
+        if (!saved.empty()) queries.emplace_back(transfer_sql::upsert_pattern_consumers, saved);
         queries.push_back(notification(entries));
         db_.ask(std::move(queries));
         return entries;
@@ -305,8 +313,14 @@ public:
 
     void append_entries(std::span<const journal_entry> entries) override {
         if (entries.empty()) return;
-        using enum type_oid;
-        column_arrays rows{int8, int8, text, int8, int8, int8};
+        column_arrays<
+            std::int64_t,
+            std::int64_t,
+            std::string_view,
+            std::int64_t,
+            offset_t,
+            offset_t>
+            rows;
         for (const journal_entry& entry : entries)
             rows.add_row(
                 entry.position,
@@ -316,42 +330,37 @@ public:
                 entry.after,
                 entry.through
             );
-        db_.ask(rows.to_query("SELECT streamld.import_entries($1, $2, $3, $4, $5, $6)"));
+        db_.ask("SELECT streamld.import_entries($1, $2, $3, $4, $5, $6)", rows);
     }
 
-    void commit() override { db_.ask(query("COMMIT")); }
+    void commit() override { db_.ask("COMMIT"); }
 
     void roll_back() override {
-        if (db_.has_open_transaction()) db_.ask(query("ROLLBACK"));
+        if (db_.has_open_transaction()) db_.ask("ROLLBACK");
     }
 
 private:
-    std::optional<std::string> first_text(const query& select) {
-        const result rows = db_.ask(select);
-        return rows.rows() > 0 ? std::optional(rows.text(0, 0)) : std::nullopt;
-    }
-
     static query notification(const std::vector<journal_entry>& entries) {
-        column_arrays hints{type_oid::text};
+        column_arrays<std::string_view> hints;
         for (const journal_entry& entry : entries)
             hints.add_row(
                 entry.kind == journal_kind::events
                     ? std::to_string(entry.through) + ' ' + entry.stream
                     : "*"
             );
-        return hints.to_query(transfer_sql::notify);
+        return query(transfer_sql::notify, hints);
     }
 
     std::vector<journal_entry> write_deletions(const std::vector<deleted_stream>& deletions) {
         std::vector<journal_entry> entries;
         if (deletions.empty()) return entries;
-        column_arrays rows{type_oid::text, type_oid::int8};
+        column_arrays<std::string_view, offset_t> rows;
         for (const auto& [stream, head, position] : deletions) {
             rows.add_row(stream, head);
             entries.push_back({0, journal_kind::deletion, stream, {}, head, head});
         }
-        const result recorded = db_.ask(rows.to_query("SELECT streamld.import_deletions($1, $2)"));
-        if (recorded.integer(0, 0) != std::ssize(deletions))
+        const result recorded = db_.ask("SELECT streamld.import_deletions($1, $2)", rows);
+        if (recorded.one<std::int64_t>() != std::ssize(deletions))
             throw error(
                 errc::precondition, "another program has just created or deleted one of the streams"
             );
@@ -359,12 +368,12 @@ private:
     }
 
     /// Returns a row of find_streams() for each piece whose stream is to exist.
-    std::unique_ptr<row_cursor> lock_streams(const std::vector<stream_piece>& pieces) {
-        column_arrays streams{type_oid::text, type_oid::text, type_oid::int8};
-        column_arrays names{type_oid::text};
+    result lock_streams(const std::vector<stream_piece>& pieces) {
+        column_arrays<std::string_view, std::string_view, std::int64_t> streams;
+        column_arrays<std::string_view> names;
         for (const stream_piece& piece : pieces) {
             const stream_info& stream = piece.stream;
-            if (piece.change) db_.ask(query("SELECT streamld.notify_gateways('*')"));
+            if (piece.change) db_.ask("SELECT streamld.notify_gateways('*')");
             if (piece.change && !piece.change->keeps_events) rewind(piece, piece.change->before);
             if (!stream.bounds.exists) continue;
             names.add_row(stream.stream);
@@ -375,18 +384,18 @@ private:
         auto results = db_.ask({
             query("SELECT streamld.require_schema()"),
             query(transfer_sql::prefer_indexes),
-            streams.to_query(transfer_sql::insert_names),
-            names.to_query(transfer_sql::find_streams("FOR NO KEY UPDATE")),
+            query(transfer_sql::insert_names, streams),
+            query(transfer_sql::find_streams("FOR NO KEY UPDATE"), names),
         });
-        return rows_of(std::move(results.back()));
+        return std::move(results.back());
     }
 
     void rewind(const stream_piece& piece, const stream_bounds& before) {
         const stream_info& stream = piece.stream;
-        query call("SELECT streamld.rewind_copy($1, $2, $3, $4)");
-        call.text(stream.stream).text(before.epoch).integer(before.head);
-        call.integer(stream.bounds.exists ? piece.expected_head : stream.bounds.head);
-        if (!db_.ask(std::move(call)).boolean(0, 0)) throw somebody_else_publishes(stream.stream);
+        const offset_t head = stream.bounds.exists ? piece.expected_head : stream.bounds.head;
+        constexpr const char* sql = "SELECT streamld.rewind_copy($1, $2, $3, $4)";
+        if (!db_.ask(sql, stream.stream, before.epoch, before.head, head).one<bool>())
+            throw somebody_else_publishes(stream.stream);
     }
 
     blocking_connection db_;

@@ -2,10 +2,10 @@
 
 #include "store/common/refusals.hpp"
 #include "store/postgres/append/append_group.hpp"
-#include "store/postgres/queries.hpp"
+#include "store/postgres/consumer_table.hpp"
 #include "store/postgres/read/event_table.hpp"
 #include "store/postgres/sql_files.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <random>
@@ -107,10 +107,11 @@ awaitable<diagnosis> health_checks::check(work_item work, deadline_t deadline) {
 
 awaitable<diagnosis> health_checks::check_reads(deadline_t deadline) {
     const std::vector<read_request> page(1, {.stream = health_check_stream});
-    std::vector<query> statements;
-    statements.push_back(lock_tables_query("ACCESS SHARE", "SELECT"));
-    statements.push_back(pages_query(page, page.front().bytes_max));
-    statements.emplace_back("ROLLBACK");
+    auto statements = pipeline_of(
+        lock_tables_query("ACCESS SHARE", "SELECT"),
+        pages_query(page, page.front().bytes_max),
+        "ROLLBACK"
+    );
     std::vector<result> rows;
     co_return co_await run_transaction(workload::service, std::move(statements), deadline, rows);
 }
@@ -118,14 +119,15 @@ awaitable<diagnosis> health_checks::check_reads(deadline_t deadline) {
 awaitable<diagnosis> health_checks::check_writes(deadline_t deadline) {
     const checked_append publish = trial_publish(health_check_stream, large_payload());
     const std::vector<const checked_append*> group(1, &publish);
-    std::vector<query> statements;
-    statements.push_back(lock_tables_query("ROW EXCLUSIVE", "UPDATE"));
-    statements.emplace_back("SAVEPOINT trial");
-    statements.push_back(append_query(group, check_lock_wait));
-    statements.push_back(save_offset_query(health_check_stream, "health-check", 0));
-    statements.emplace_back("ROLLBACK TO trial");
-    statements.emplace_back(queries::touch_probe);
-    statements.emplace_back(queries::commit);
+    auto statements = pipeline_of(
+        lock_tables_query("ROW EXCLUSIVE", "UPDATE"),
+        "SAVEPOINT trial",
+        append_query(group, check_lock_wait),
+        save_offset_query(health_check_stream, "health-check", 0),
+        "ROLLBACK TO trial",
+        write_probe_sql,
+        "COMMIT"
+    );
     std::vector<result> rows;
     co_return co_await run_transaction(workload::probe, std::move(statements), deadline, rows);
 }
@@ -182,14 +184,12 @@ awaitable<diagnosis> health_checks::run_transaction(
     time_limits limits = time_limits::until(deadline);
     limits.lock_wait = check_lock_wait;
     // Behind a pooler, the process is known only inside a transaction.
-    std::vector<query> opening;
-    opening.emplace_back(queries::begin);
-    opening.emplace_back("SELECT pg_backend_pid()::bigint");
+    auto opening = pipeline_of(begin_sql, "SELECT pg_backend_pid()");
     const auto state = std::make_shared<blocker_search>(loop_.executor());
     diagnosis found;
     try {
         const auto opened = co_await db->exchange(std::move(opening), deadline, limits);
-        state->pid = opened.at(1).integer(0, 0);
+        state->pid = opened.at(1).one<std::int64_t>();
         loop_.spawn(search(state, deadline));
         rows = co_await db->exchange(std::move(statements), deadline, limits);
     } catch (const postgres_fault& fault) {
@@ -213,20 +213,19 @@ awaitable<void> health_checks::search(std::shared_ptr<blocker_search> state, dea
 
 /// Returns an empty string if there is none, or if the server cannot be asked.
 awaitable<std::string> health_checks::find_blocker(std::int64_t pid, deadline_t deadline) {
-    result row;
     try {
         const lease db = co_await pool_.acquire(workload::watch, deadline);
-        query select(query_file("admin/find_blocker"));
-        select.integer(pid);
-        row = co_await ask(*db, std::move(select), deadline);
+        query select(query_file("admin/find_blocker"), pid);
+        const result rows = co_await ask(*db, std::move(select), deadline);
+        if (rows.rows() == 0) co_return std::string();
+        const auto [blocker, application, state] =
+            rows.one<std::int64_t, std::string, std::string>();
+        if (blocker == 0) co_return prepared_transaction_blocker;
+        co_return "process " + std::to_string(blocker) + " (application '" + application +
+            (state.empty() ? "')" : "', " + state + ')');
     } catch (const error&) {
         co_return std::string();
     }
-    if (row.rows() == 0) co_return std::string();
-    if (row.integer(0, 0) == 0) co_return prepared_transaction_blocker;
-    const std::string state = row.text(0, 2);
-    co_return "process " + std::to_string(row.integer(0, 0)) + " (application '" + row.text(0, 1) +
-        (state.empty() ? "')" : "', " + state + ')');
 }
 
 awaitable<void> health_checks::inspect_overdue(deadline_t deadline) {
@@ -238,14 +237,14 @@ awaitable<void> health_checks::inspect_overdue(deadline_t deadline) {
     result counts;
     try {
         const lease db = co_await pool_.acquire(workload::watch, deadline);
-        query select(count_stalled_commits);
-        counts = co_await ask(*db, std::move(select), deadline);
+        counts = co_await ask(*db, query(count_stalled_commits), deadline);
     } catch (const error&) {
         awaits_standby_ = false;
         throw;
     }
-    awaits_standby_ = counts.integer(0, 1) > 0;
-    if (counts.integer(0, 0) == 0) pool_.close_overdue(asked_at - overdue_age_min);
+    const auto [stalled, awaiting_standby] = counts.one<std::int64_t, std::int64_t>();
+    awaits_standby_ = awaiting_standby > 0;
+    if (stalled == 0) pool_.close_overdue(asked_at - overdue_age_min);
 }
 
 } // namespace streamld::store::postgres

@@ -15,6 +15,19 @@
 
 namespace streamld::store::postgres {
 
+/// Shows that a write succeeds now.
+inline constexpr const char* write_probe_sql = R"(
+INSERT INTO streamld.meta (key, value)
+VALUES ('write_probe', extract(epoch FROM clock_timestamp())::text)
+ON CONFLICT (key) DO UPDATE
+SET value = excluded.value)";
+
+/// Returns the bytes of the schema's tables and indexes.
+inline constexpr const char* store_size_sql = R"(
+SELECT coalesce(sum(pg_total_relation_size(c.oid)), 0)::bigint
+FROM pg_class AS c
+WHERE c.relnamespace = 'streamld'::regnamespace AND c.relkind = 'r')";
+
 class health_checks {
 public:
     health_checks(

@@ -2,7 +2,6 @@
 
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
-#include "store/postgres/libpq/column_arrays.hpp"
 
 #include <array>
 
@@ -103,7 +102,7 @@ constexpr const char* is_visible_event = R"(
         ORDER BY n.key, n.sequence
         LIMIT 1) IS NOT TRUE)))";
 
-// The epoch is computed as in journal.cpp, whose query does not work on format 1.
+// The epoch is computed as in read/read_journal.sql, which does not work on format 1.
 constexpr const char* select_journal_state = R"(
 SELECT
     left(encode(sha256(convert_to(min(value COLLATE "C") || ' ' || max(value COLLATE "C"), 'UTF8')), 'hex'), 16),
@@ -248,105 +247,72 @@ CROSS JOIN LATERAL (
 ) AS e)";
 }
 
-class result_cursor : public row_cursor {
-public:
-    bool next() override { return ++row_ < rows_.rows(); }
-
-    [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const override {
-        if (rows_.is_null(row_, column)) return std::nullopt;
-        return rows_.integer(row_, column);
-    }
-
-    [[nodiscard]] std::string_view bytes(int column) const override {
-        return rows_.bytes(row_, column);
-    }
-
-    void reset(result rows) {
-        rows_ = std::move(rows);
-        row_ = -1;
-    }
-
-private:
-    result rows_;
-    int row_ = -1;
+/// The columns of select_event_columns, and the payload.
+struct exported_event_row {
+    std::string_view stream;
+    offset_t offset = 0;
+    std::int64_t created_at_ms = 0;
+    bool is_snapshot = false;
+    bool is_validated = false;
+    std::string_view content_type;
+    std::string_view key;
+    std::string_view attributes;
+    bool has_json_wrapper = false;
+    std::optional<std::string_view> payload; // If NULL, the cursor of large payloads has it.
 };
 
-/// Reads a declared cursor, which the end of the transaction closes.
-class server_cursor final : public result_cursor {
-public:
-    server_cursor(blocking_connection& db, query fetch) : db_(db), fetch_(std::move(fetch)) {}
-
-    bool next() override {
-        if (result_cursor::next()) return true;
-        reset(db_.ask(fetch_));
-        return result_cursor::next();
-    }
-
-private:
-    blocking_connection& db_;
-    query fetch_;
-};
-
-/// If a row of `rows` has no payload, the next row of `large_payloads` has it.
 class event_rows final : public event_cursor {
 public:
-    event_rows(std::unique_ptr<row_cursor> rows, std::unique_ptr<row_cursor> large_payloads)
+    event_rows(cursor rows, cursor large_payloads)
         : rows_(std::move(rows)), large_payloads_(std::move(large_payloads)) {}
 
     std::optional<named_event> next() override {
-        if (!rows_->next()) return std::nullopt;
+        const auto row = rows_.next_row<exported_event_row>();
+        if (!row) return std::nullopt;
         transfer_event event;
-        event.offset = rows_->integer(1);
-        event.created_at = rows_->integer(2) / 1000;
-        event.millisecond = static_cast<std::int16_t>(rows_->integer(2) % 1000);
-        event.is_snapshot = rows_->flag(3);
-        event.is_checked = rows_->flag(4);
-        if (!rows_->bytes(5).empty()) event.content_type = rows_->bytes(5);
-        event.key = rows_->bytes(6);
-        const bool is_large = large_payloads_ && rows_->flag(10) && large_payloads_->next();
-        event.payload = is_large ? large_payloads_->bytes(0) : rows_->bytes(9);
-        if (!rows_->bytes(7).empty()) {
+        event.offset = row->offset;
+        event.created_at = row->created_at_ms / 1000;
+        event.millisecond = static_cast<std::int16_t>(row->created_at_ms % 1000);
+        event.is_snapshot = row->is_snapshot;
+        event.is_checked = row->is_validated;
+        if (!row->content_type.empty()) event.content_type = row->content_type;
+        event.key = row->key;
+        event.payload =
+            row->payload ? *row->payload : large_payloads_.next_row<std::string_view>().value();
+        if (!row->attributes.empty()) {
             wrapped_content wrapped =
-                wrap({event.content_type, event.payload, rows_->bytes(7)}, rows_->flag(8));
+                wrap({event.content_type, event.payload, row->attributes}, row->has_json_wrapper);
             event.content_type = wrapped.content_type;
             event.payload = std::move(wrapped.payload);
         }
-        return named_event{rows_->bytes(0), std::move(event)};
+        return named_event{row->stream, std::move(event)};
     }
 
 private:
-    std::unique_ptr<row_cursor> rows_;
-    std::unique_ptr<row_cursor> large_payloads_;
+    cursor rows_;
+    cursor large_payloads_;
 };
 
 /// Whole tables are joined by hash, whatever the statistics say. Events are read through indexes.
 query set_planner(bool uses_indexes) {
-    query set(R"(
+    constexpr const char* sql = R"(
 SELECT set_config('enable_nestloop', $1::text, true), set_config('enable_sort', (NOT $1)::text, true),
-    set_config('cursor_tuple_fraction', '1', true), set_config('jit', 'off', true), set_config('work_mem', '32MB', true))"
-    );
-    return set.boolean(uses_indexes);
+    set_config('cursor_tuple_fraction', '1', true), set_config('jit', 'off', true), set_config('work_mem', '32MB', true))";
+    return query(sql, uses_indexes);
 }
 
 } // namespace
-
-std::unique_ptr<row_cursor> rows_of(result rows) {
-    auto cursor = std::make_unique<result_cursor>();
-    cursor->reset(std::move(rows));
-    return cursor;
-}
 
 transfer_reader::transfer_reader(blocking_connection& db) : db_(db), tables_(with_tables({})) {}
 
 void transfer_reader::begin_snapshot(const std::string& url) {
     db_.begin(snapshot_mode);
-    const result format = db_.ask(query(list_store_columns));
-    tables_ = with_tables(format.bytes(0, 1));
-    if (db_.ask(query(tables_ + "SELECT 1 FROM queued LIMIT 1")).rows() == 0) return;
+    const auto [format, columns] = db_.ask(list_store_columns).one<std::string, std::string>();
+    tables_ = with_tables(columns);
+    if (db_.ask(tables_ + "SELECT 1 FROM queued LIMIT 1").rows() == 0) return;
     try {
-        const bool is_format_1 = format.bytes(0, 0) == "1";
         counts_queue_ =
-            assign_queued_positions(url, is_format_1 ? "gateway_place" : "assign_positions");
+            assign_queued_positions(url, format == "1" ? "gateway_place" : "assign_positions");
     } catch (const error&) {
         // The role may be read-only. The export still has the order, and all issued positions.
         counts_queue_ = false;
@@ -365,39 +331,36 @@ bool transfer_reader::assign_queued_positions(const std::string& url, const std:
         query("COMMIT AND CHAIN"),
         query("SET LOCAL idle_in_transaction_session_timeout = '10s'"),
     });
-    db_.ask(query("ROLLBACK"));
+    db_.ask("ROLLBACK");
     db_.begin(snapshot_mode);
-    const std::string snapshot = db_.ask(query("SELECT pg_export_snapshot()")).text(0, 0);
+    const std::string snapshot = db_.ask("SELECT pg_export_snapshot()").one<std::string>();
     const auto results = writer.ask({
         query("SET TRANSACTION SNAPSHOT '" + snapshot + "'"),
         query("SELECT pg_advisory_xact_lock(1400130628, -3), pg_advisory_unlock(1400130628, -3)"),
         query("SELECT streamld." + function + "(2147483647, true)"),
         query("COMMIT"),
     });
-    return results[2].integer(0, 0) >= 0;
+    return results[2].one<std::int64_t>() >= 0;
 }
 
-std::unique_ptr<row_cursor> transfer_reader::open_cursor(
+cursor transfer_reader::open_cursor(
     const std::string& select, const std::string& prefix, int fetched_rows
 ) {
-    if (!is_plain_utf8(prefix)) return rows_of({}); // The server would reject it.
+    if (!is_plain_utf8(prefix)) return cursor(); // The server would reject it.
     const std::string name = "export_" + std::to_string(++cursors_);
-    query declare("DECLARE " + name + " NO SCROLL CURSOR FOR " + tables_ + select);
-    db_.ask(declare.text(prefix));
-    return std::make_unique<server_cursor>(
-        db_, query("FETCH " + std::to_string(fetched_rows) + " FROM " + name)
-    );
+    db_.ask("DECLARE " + name + " NO SCROLL CURSOR FOR " + tables_ + select, prefix);
+    return {db_, "FETCH " + std::to_string(fetched_rows) + " FROM " + name};
 }
 
 std::unique_ptr<row_cursor> transfer_reader::scan(export_table table, const std::string& prefix) {
     db_.ask(set_planner(false));
-    return open_cursor(select_exported(table), prefix, rows_per_fetch);
+    return std::make_unique<cursor>(open_cursor(select_exported(table), prefix, rows_per_fetch));
 }
 
 // FETCH has no limit in bytes, so a second cursor returns the large payloads one at a time.
 std::unique_ptr<event_cursor> transfer_reader::scan_events(const std::string& prefix) {
     const std::string is_large = "octet_length(e.payload) > 32768";
-    const std::string payload = "CASE WHEN NOT " + is_large + " THEN e.payload END, " + is_large;
+    const std::string payload = "CASE WHEN NOT " + is_large + " THEN e.payload END";
     const std::string from = from_events_with_prefix();
     db_.ask(set_planner(true));
     return std::make_unique<event_rows>(
@@ -407,21 +370,19 @@ std::unique_ptr<event_cursor> transfer_reader::scan_events(const std::string& pr
 }
 
 std::unique_ptr<event_cursor> transfer_reader::events(const std::vector<event_range>& ranges) {
-    column_arrays arrays{type_oid::text, type_oid::int8, type_oid::int8};
+    column_arrays<std::string_view, offset_t, offset_t> arrays;
     for (const event_range& range : ranges)
         arrays.add_row(range.stream, range.after, range.through);
     const std::string select = tables_ + select_event_columns + "e.payload" + from_event_ranges;
-    auto results = db_.ask({set_planner(true), arrays.to_query(select)});
-    return std::make_unique<event_rows>(rows_of(std::move(results.back())), nullptr);
+    auto results = db_.ask({set_planner(true), query(select, arrays)});
+    return std::make_unique<event_rows>(cursor(std::move(results.back())), cursor());
 }
 
 journal_page transfer_reader::journal() {
-    const result row = db_.ask(query(tables_ + select_journal_state));
-    journal_page page;
-    page.epoch = row.text(0, 0);
-    page.head = row.integer(0, 1) + (counts_queue_ ? row.integer(0, 2) : 0);
-    page.origins = row.text(0, 3);
-    return page;
+    const auto [epoch, head, queued, origins] =
+        db_.ask(tables_ + select_journal_state)
+            .one<std::string, std::int64_t, std::int64_t, std::string>();
+    return {.epoch = epoch, .head = head + (counts_queue_ ? queued : 0), .origins = origins};
 }
 
 } // namespace streamld::store::postgres

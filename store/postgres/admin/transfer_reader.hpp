@@ -2,12 +2,9 @@
 // The queries of a carrier (store/transfer/carrier.hpp) that also work on format 1. Blocking; one
 // thread. Throws store::error.
 
-#include "store/postgres/libpq/blocking_connection.hpp"
-#include "store/transfer/carrier.hpp"
+#include "store/postgres/libpq/cursor.hpp"
 
 namespace streamld::store::postgres {
-
-[[nodiscard]] std::unique_ptr<row_cursor> rows_of(result rows);
 
 class transfer_reader {
 public:
@@ -23,8 +20,7 @@ public:
 
 private:
     bool assign_queued_positions(const std::string& url, const std::string& function);
-    std::unique_ptr<row_cursor>
-    open_cursor(const std::string& select, const std::string& prefix, int fetched_rows);
+    cursor open_cursor(const std::string& select, const std::string& prefix, int fetched_rows);
 
     blocking_connection& db_;
     std::string tables_;       // A WITH clause that hides the differences between the formats.

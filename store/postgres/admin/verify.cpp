@@ -57,8 +57,8 @@ JOIN pg_class AS c ON c.oid = i.indexrelid
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE n.nspname = 'streamld' AND NOT i.indisvalid)";
 
-constexpr const char* stream_count = R"(
-SELECT count(*), coalesce(sum(head - horizon), 0)::bigint
+constexpr const char* total_events = R"(
+SELECT coalesce(sum(head - horizon), 0)::bigint
 FROM streamld.stream)";
 
 // Events that can be read, and whether there are others behind the head.
@@ -169,10 +169,8 @@ public:
 private:
     /// False where too much is missing to look further.
     bool check_schema() {
-        const result rows = db_.ask(query(schema_parts));
-        std::set<std::string> found;
-        for (int row = 0; row < rows.rows(); ++row)
-            found.insert(rows.text(row, 0));
+        const auto parts = db_.ask(schema_parts).all<std::string>();
+        const std::set<std::string> found(parts.begin(), parts.end());
         if (!found.contains("table meta"))
             throw error(
                 errc::foreign,
@@ -182,7 +180,7 @@ private:
         const bool is_current = report_.schema_version == current_format;
         has_journal_ =
             is_current ||
-            db_.ask(query("SELECT 1 FROM streamld.meta WHERE key = 'journal_epoch'")).rows() > 0;
+            db_.ask("SELECT 1 FROM streamld.meta WHERE key = 'journal_epoch'").rows() > 0;
         const auto expected =
             is_current ? created_parts(sql_file("schema.sql")) : parts_of_format_1(has_journal_);
         // Another revision can have other functions, and an update restores any that are missing.
@@ -194,19 +192,16 @@ private:
             report_.add_fault("the " + part + " is missing in the schema streamld");
             if (part.starts_with("table") || part.starts_with("view")) has_tables = false;
         }
-        const result broken = db_.ask(query(broken_indexes));
-        for (int row = 0; row < broken.rows(); ++row)
-            report_.add_fault(
-                "the index " + broken.text(row, 0) +
-                " is not valid; fix it with REINDEX INDEX streamld." + broken.text(row, 0)
-            );
+        for (const std::string& index : db_.ask(broken_indexes).all<std::string>())
+            report_.add_fault(("the index " + index)
+                                  .append(" is not valid; fix it with REINDEX INDEX streamld.")
+                                  .append(index));
         return has_tables;
     }
 
     bool check_version() {
-        const result rows =
-            db_.ask(query("SELECT value FROM streamld.meta WHERE key = 'schema_version'"));
-        const std::string text = rows.rows() == 0 ? "0" : rows.text(0, 0);
+        constexpr const char* sql = "SELECT value FROM streamld.meta WHERE key = 'schema_version'";
+        const std::string text = db_.ask(sql).first<std::string>().value_or("0");
         std::from_chars(text.data(), text.data() + text.size(), report_.schema_version);
         if (report_.schema_version >= 1 && report_.schema_version <= current_format) return true;
         report_.add_fault(
@@ -217,16 +212,14 @@ private:
     }
 
     void check_compaction() {
-        const result names = db_.ask(query(wrongly_compacted));
-        for (int row = 0; row < names.rows(); ++row)
+        for (const std::string& name : db_.ask(wrongly_compacted).all<std::string>())
             report_.add_fault(
-                "the compacted range of stream \"" + names.text(row, 0) +
-                "\" does not match its recorded bounds"
+                "the compacted range of stream \"" + name + "\" does not match its recorded bounds"
             );
     }
 
     void check_heads() {
-        const std::int64_t wrong = db_.ask(query(wrong_heads)).integer(0, 0);
+        const std::int64_t wrong = db_.ask(wrong_heads).one<std::int64_t>();
         if (wrong > 0)
             report_.add_fault(std::to_string(wrong) + " streams have no head, or more than one");
         if (count_wrong(stray_events) > 0)
@@ -234,16 +227,15 @@ private:
     }
 
     void check_streams() {
-        progress_.total = static_cast<std::uint64_t>(db_.ask(query(stream_count)).integer(0, 1));
-        stream_info stream;
-        for (;;) {
-            const result rows = ask_about(next_streams, stream.stream);
-            if (rows.rows() == 0) return;
-            for (int row = 0; row < rows.rows(); ++row) {
-                stream.stream = rows.text(row, 0);
-                stream.bounds.epoch = rows.text(row, 1);
-                stream.bounds.head = rows.integer(row, 2);
-                stream.bounds.horizon = rows.integer(row, 3);
+        progress_.total = db_.ask(total_events).one<std::uint64_t>();
+        using bounds = std::tuple<std::string, std::string, offset_t, offset_t>;
+        for (stream_info stream;;) {
+            const auto rows = db_.ask(next_streams, stream.stream).all<bounds>();
+            if (rows.empty()) return;
+            for (const bounds& row : rows) {
+                std::tie(
+                    stream.stream, stream.bounds.epoch, stream.bounds.head, stream.bounds.horizon
+                ) = row;
                 check_stream(stream);
             }
         }
@@ -251,15 +243,15 @@ private:
 
     void check_stream(const stream_info& stream) {
         const std::int64_t expected = stream.bounds.head - stream.bounds.horizon;
-        const result counted = ask_about(count_events, stream.stream);
-        const std::int64_t found = counted.integer(0, 0);
+        const auto [found, exceeds_head] =
+            db_.ask(count_events, stream.stream).one<std::int64_t, bool>();
         if (report_.check_stream(stream, found))
             report_.add_missing(
                 stream.stream,
                 expected - found,
-                ask_about(first_missing, stream.stream).integer(0, 0)
+                db_.ask(first_missing, stream.stream).one<std::int64_t>()
             );
-        if (counted.boolean(0, 1)) report_.add_behind_head(stream.stream);
+        if (exceeds_head) report_.add_behind_head(stream.stream);
         progress_.done += static_cast<std::uint64_t>(expected);
         store::report(options_.watch, progress_);
     }
@@ -267,34 +259,21 @@ private:
     void check_belongings() {
         report_.consumers = count_rows("consumer");
         report_.idempotency_keys = count_rows("idempotency");
-        const result rows = db_.ask(query(wrong_offsets));
-        for (int row = 0; row < rows.rows(); ++row) {
-            consumer_offset consumer;
-            consumer.consumer = rows.text(row, 1);
-            consumer.offset = rows.integer(row, 2);
-            report_.add_wrong_offset(rows.text(row, 0), consumer);
-        }
+        for (const auto& [stream, consumer] :
+             db_.ask(wrong_offsets).all<std::string, consumer_offset>())
+            report_.add_wrong_offset(stream, consumer);
         const std::int64_t wrong = count_wrong(wrong_idempotency);
         if (wrong > 0) report_.add_wrong_idempotency_keys(wrong);
     }
 
-    result ask_about(const char* sql, const std::string& stream) {
-        query what(sql);
-        what.text(stream);
-        return db_.ask(std::move(what));
-    }
-
-    std::int64_t count_wrong(const char* sql) {
-        query what(std::string(sql) + (has_journal_ ? and_not_leftover : ""));
-        return db_.ask(std::move(what)).integer(0, 0);
+    std::int64_t count_wrong(const std::string& sql) {
+        return db_.ask(sql + (has_journal_ ? and_not_leftover : "")).one<std::int64_t>();
     }
 
     std::uint64_t count_rows(const std::string& table) {
-        const result counted = db_.ask(query(
-            "SELECT count(*) FROM streamld." + table +
-            " WHERE stream_id IN (SELECT id FROM streamld.stream_identity)"
-        ));
-        return static_cast<std::uint64_t>(counted.integer(0, 0));
+        constexpr const char* of_streams =
+            " WHERE stream_id IN (SELECT id FROM streamld.stream_identity)";
+        return db_.ask("SELECT count(*) FROM streamld." + table + of_streams).one<std::uint64_t>();
     }
 
     blocking_connection db_;

@@ -46,21 +46,21 @@ ORDER BY s.name)";
 void add_faults(
     verify_report& report, const char* before, const result& names, const char* behind
 ) {
-    for (int row = 0; row < names.rows(); ++row)
-        report.add_fault(before + names.text(row, 0) + behind);
+    for (const std::string& name : names.all<std::string>())
+        report.add_fault(std::string(before).append(name).append(behind));
 }
 
 } // namespace
 
 void verify_journal(blocking_connection& db, verify_report& report) {
-    if (!db.ask(query(is_journal_head_right)).boolean(0, 0))
+    if (!db.ask(is_journal_head_right).one<bool>())
         report.add_fault("the journal has no head, more than one head, or entries after its head");
     const std::string queue = report.schema_version == 1 ? queue_of_format_1 : queue_of_format_2;
-    const result unnamed = db.ask(query(queue + streams_wrong_in_journal));
+    const result unnamed = db.ask(queue + streams_wrong_in_journal);
     add_faults(
         report, "the journal does not list each event of stream \"", unnamed, "\" exactly once"
     );
-    const result doubled = db.ask(query(streams_with_old_numbers));
+    const result doubled = db.ask(streams_with_old_numbers);
     add_faults(
         report, "stream \"", doubled, "\" reuses sequence numbers from before it was deleted"
     );

@@ -3,8 +3,6 @@
 #include "store/attributed.hpp"
 #include "store/common/refusals.hpp"
 #include "store/postgres/append/event_columns.hpp"
-#include "store/postgres/libpq/column_arrays.hpp"
-#include "store/postgres/queries.hpp"
 
 #include <algorithm>
 #include <map>
@@ -13,6 +11,34 @@
 namespace streamld::store::postgres {
 
 namespace {
+
+// The last argument is how long the function waits for locks.
+constexpr const char* append_events_sql = R"(
+SELECT status, first, last, created_at_ms, head, epoch
+FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16))";
+
+constexpr const char* append_awaited_sql = R"(
+SELECT status, first, last, created_at_ms, head, epoch
+FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15,
+    current_setting('streamld.append_wait')::int))";
+
+constexpr const char* set_awaited_stream_sql = R"(
+SELECT set_config('lock_timeout', $1, true), set_config('streamld.append_wait', $1, true),
+    set_config('streamld.awaited_stream', $2, true))";
+
+// A timeout is not an error, because the server would log several of them per second. If the stream
+// does not exist yet, append_awaited_sql does the waiting.
+constexpr const char* await_stream_sql = R"(
+DO $$
+BEGIN
+    IF (SELECT l.id FROM streamld.lock_stream(current_setting('streamld.awaited_stream')) AS l) IS NOT NULL THEN
+        PERFORM set_config('streamld.append_wait', '0', true);
+    END IF;
+EXCEPTION
+    WHEN lock_not_available THEN
+        PERFORM set_config('streamld.append_wait', '0', true);
+END
+$$)";
 
 /// Each stream's place among the streams of a group, from 1, in byte order.
 using stream_places = std::map<std::string_view, std::int32_t>;
@@ -70,11 +96,7 @@ struct publish_columns {
         places.add(place);
         counts.add(events);
         closes.add(request.closes);
-        if (request.expected_head) {
-            expected.add(std::int64_t{*request.expected_head});
-        } else {
-            expected.add_null();
-        }
+        expected.add(request.expected_head);
         if (request.idempotency_key.empty()) {
             idempotency_keys.add_null();
             fingerprints.add_null();
@@ -104,11 +126,7 @@ struct event_columns {
         for (const new_event& event : request.events) {
             publishes.add(publish);
             numbers.add(++number);
-            if (event.key) {
-                keys.add(*event.key);
-            } else {
-                keys.add_null();
-            }
+            keys.add(event.key);
             snapshots.add(event.is_snapshot);
             contents.add(request.content_type, event.payload);
         }
@@ -129,17 +147,21 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
         for (const std::size_t member : run.members)
             events.add(group[member]->request);
     }
-    call.array(std::move(streams))
-        .array(std::move(publishes.places))
-        .array(std::move(publishes.counts))
-        .array(std::move(publishes.expected))
-        .array(std::move(publishes.idempotency_keys))
-        .array(std::move(publishes.fingerprints))
-        .array(std::move(publishes.closes));
-    call.array(std::move(events.publishes))
-        .array(std::move(events.numbers))
-        .array(std::move(events.keys))
-        .array(std::move(events.snapshots));
+    call.bind(
+        std::move(streams),
+        std::move(publishes.places),
+        std::move(publishes.counts),
+        std::move(publishes.expected),
+        std::move(publishes.idempotency_keys),
+        std::move(publishes.fingerprints),
+        std::move(publishes.closes)
+    );
+    call.bind(
+        std::move(events.publishes),
+        std::move(events.numbers),
+        std::move(events.keys),
+        std::move(events.snapshots)
+    );
     events.contents.move_to(call);
 }
 
@@ -162,13 +184,9 @@ stored AS MATERIALIZED (
 TABLE appended)";
 
 query with_expiries(query call, const std::vector<const checked_append*>& group) {
-    const auto expires = [](const checked_append* publish) {
-        return publish->request.ttl.count() > 0;
-    };
-    if (std::none_of(group.begin(), group.end(), expires)) return call;
+    if (!has_expiring_keys(group)) return call;
 
-    using enum type_oid;
-    column_arrays keys{int8, int8, text, int8, int8};
+    column_arrays<std::int64_t, std::int64_t, std::string_view, std::int64_t, std::int64_t> keys;
     std::int64_t run_number = 0;
     for (const publish_run& run : runs_in(group)) {
         ++run_number;
@@ -182,7 +200,11 @@ query with_expiries(query call, const std::vector<const checked_append*>& group)
             }
         }
     }
-    const std::string arrays = keys.bind_to(call);
+    std::string arrays;
+    for (const array_builder& column : keys.columns) {
+        call.bind(column);
+        arrays += (arrays.empty() ? "$" : ", $") + std::to_string(call.parameters().size());
+    }
     call.set_sql(
         "WITH expiring (run, place, key, ttl, owner) AS (SELECT * FROM unnest(" + arrays +
         ")), appended AS MATERIALIZED (" + call.sql() + ")," + save_expiries
@@ -199,18 +221,24 @@ append_answer answer_in(const result& rows, int row) {
     answer.millisecond = static_cast<std::int16_t>(rows.integer(row, 3) % 1000);
     answer.outcome.replayed = answer.verdict == append_verdict::replayed;
     answer.head = rows.integer(row, 4);
-    answer.epoch = rows.text(row, 5);
+    answer.epoch = rows.bytes(row, 5);
     return answer;
 }
 
 } // namespace
 
+bool has_expiring_keys(const std::vector<const checked_append*>& group) {
+    return std::ranges::any_of(group, [](const checked_append* publish) {
+        return publish->request.ttl.count() > 0;
+    });
+}
+
 query append_query(
     const std::vector<const checked_append*>& group, std::chrono::milliseconds wait
 ) {
-    query call(queries::append);
+    query call(append_events_sql);
     add_group(call, group);
-    call.small(static_cast<std::int32_t>(wait.count()));
+    call.bind(static_cast<std::int32_t>(wait.count()));
     return with_expiries(std::move(call), group);
 }
 
@@ -223,24 +251,30 @@ std::optional<query> append_one_query(const std::vector<const checked_append*>& 
     const published_content content = as_published(request.content_type, event.payload);
     if (!content.attributes.empty()) return std::nullopt;
 
-    query call(queries::append_one);
-    call.text(request.stream).text_unless(request.idempotency_key, {});
-    call.bytes(group.front()->fingerprint);
-    event.key ? call.text(*event.key) : call.null(type_oid::text);
-    call.boolean(event.is_snapshot).text_unless(content.content_type, default_content_type);
-    call.bytes(content.payload).allow_prepare();
+    query call(
+        "SELECT * FROM streamld.append_event($1, $2, $3, $4, $5, $6, $7)",
+        request.stream,
+        null_if(request.idempotency_key, ""),
+        bytea{group.front()->fingerprint},
+        event.key,
+        event.is_snapshot,
+        null_if(content.content_type, default_content_type),
+        bytea{content.payload}
+    );
+    call.allow_prepare();
     return call;
+}
+
+std::vector<query> await_stream_queries(const std::string& stream, std::chrono::milliseconds wait) {
+    query settings(set_awaited_stream_sql, std::to_string(wait.count()), stream);
+    return pipeline_of(std::move(settings), await_stream_sql);
 }
 
 std::vector<query> awaited_append_queries(
     const std::vector<const checked_append*>& group, std::chrono::milliseconds wait
 ) {
-    std::vector<query> statements;
-    statements.emplace_back(queries::set_awaited_stream)
-        .text(std::to_string(wait.count()))
-        .text(group.front()->request.stream);
-    statements.emplace_back(queries::await_stream);
-    query call(queries::append_awaited);
+    std::vector<query> statements = await_stream_queries(group.front()->request.stream, wait);
+    query call(append_awaited_sql);
     add_group(call, group);
     statements.push_back(with_expiries(std::move(call), group));
     return statements;

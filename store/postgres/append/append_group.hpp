@@ -5,6 +5,7 @@
 // type: nothing is converted, and NUL bytes may be in them. Pure; any thread.
 
 #include "store/common/publishing.hpp"
+#include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/libpq/query.hpp"
 #include "store/postgres/libpq/result.hpp"
 
@@ -36,6 +37,8 @@ struct append_answer {
     std::int16_t millisecond = 0; // Of the second outcome.created_at, where it was stored now.
 };
 
+[[nodiscard]] bool has_expiring_keys(const std::vector<const checked_append*>& group);
+
 /// `wait`: how long to wait for the streams' locks. Zero: not at all; held streams are told.
 [[nodiscard]] query
 append_query(const std::vector<const checked_append*>& group, std::chrono::milliseconds wait);
@@ -44,6 +47,10 @@ append_query(const std::vector<const checked_append*>& group, std::chrono::milli
 /// needs the current functions.
 [[nodiscard]] std::optional<query> append_one_query(const std::vector<const checked_append*>& group
 );
+
+/// Locks the stream, unless that takes longer than `wait`.
+[[nodiscard]] std::vector<query>
+await_stream_queries(const std::string& stream, std::chrono::milliseconds wait);
 
 /// As append_query() for publishes to one stream, but the server does not log a wait that times
 /// out. The last statement returns the answers.
@@ -60,8 +67,6 @@ answers_for(const std::vector<const checked_append*>& group, const result& rows)
 
 /// Why a publish was refused; null for those that have an outcome and for held ones.
 [[nodiscard]] std::exception_ptr refusal_of(const append_answer& answer);
-
-using ended_streams = std::vector<store_observer::grown_stream>;
 
 /// What the observer is told of publishes that were stored.
 struct stored_publishes {

@@ -25,10 +25,10 @@ appender::appender(
     write_health& health,
     store_observer& observer,
     incident_list& incidents,
-    group_commit::actions what
+    commit_hooks hooks
 )
     : loop_(loop), options_(options), health_(health), pool_(connections),
-      commit_(health, std::move(what)), changed_(loop.executor()), expiring_(loop.executor()),
+      commit_(health, std::move(hooks)), changed_(loop.executor()), expiring_(loop.executor()),
       held_(loop, connections, observer, incidents, health, commit_, options_) {}
 
 void appender::start() {

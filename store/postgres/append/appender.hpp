@@ -25,7 +25,7 @@ public:
         write_health& health,
         store_observer& observer,
         incident_list& incidents,
-        group_commit::actions what
+        commit_hooks hooks
     );
 
     /// Throws errc::busy where too much waits or the deadline passes first.

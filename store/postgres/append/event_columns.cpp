@@ -17,17 +17,19 @@ void content_columns::add(std::string_view content_type, std::string_view payloa
         if (!is_text || wrapped.content_type != content_type || wrapped.payload != payload)
             content = {content_type, payload};
     }
-    content_types.add_unless(content.content_type, default_content_type);
+    content_types.add(null_if(content.content_type, default_content_type));
     payloads.add(content.payload);
-    attributes.add_unless(content.attributes, {});
+    attributes.add(null_if(content.attributes, ""));
     content.attributes.empty() ? json_wrappers.add_null() : json_wrappers.add(is_json);
 }
 
 void content_columns::move_to(query& statement) {
-    statement.array(std::move(content_types))
-        .array(std::move(payloads))
-        .array(std::move(attributes))
-        .array(std::move(json_wrappers));
+    statement.bind(
+        std::move(content_types),
+        std::move(payloads),
+        std::move(attributes),
+        std::move(json_wrappers)
+    );
 }
 
 } // namespace streamld::store::postgres

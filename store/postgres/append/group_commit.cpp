@@ -1,6 +1,6 @@
 #include "store/postgres/append/group_commit.hpp"
 
-#include "store/postgres/queries.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <array>
@@ -49,18 +49,17 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
     std::vector<const checked_append*> group;
     for (const auto& member : members)
         group.push_back(&member->publish);
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
+    std::vector<query> pipeline = pipeline_of(begin_sql);
     if (wait.count() > 0) {
         std::ranges::move(awaited_append_queries(group, wait), std::back_inserter(pipeline));
-    } else if (auto single = actions_.has_current_functions() ? append_one_query(group) : std::nullopt) {
+    } else if (auto single = hooks_.has_current_functions() ? append_one_query(group) : std::nullopt) {
         pipeline.push_back(std::move(*single));
     } else {
         query& append = pipeline.emplace_back(append_query(group, wait));
         // The variant for expiring keys has joins, which need a plan for the size of each group.
-        if (append.sql() == queries::append) append.allow_prepare();
+        if (!has_expiring_keys(group)) append.allow_prepare();
     }
-    pipeline.emplace_back(queries::commit);
+    pipeline.emplace_back("COMMIT");
     std::optional<postgres_fault> fault;
     std::vector<result> results;
     try {
@@ -106,7 +105,7 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
     // Where nothing was written, nothing is known of writing.
     if (!stored.empty()) {
         health_.good();
-        actions_.committed(stored.appends, std::move(stored.ended));
+        hooks_.committed(stored.appends, std::move(stored.ended));
     }
     const answers_together batch;
     for (std::size_t i = 0; i < members.size(); ++i) {
@@ -123,7 +122,7 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
 
 void group_commit::fail(append_list& members, const postgres_fault& fault) {
     health_.bad(fault, fault.for_log());
-    actions_.failed(fault);
+    hooks_.failed(fault);
     refuse(members, std::make_exception_ptr(error(fault.which(), fault.detail())));
 }
 

@@ -10,23 +10,14 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <chrono>
-#include <functional>
 #include <optional>
-#include <span>
 
 namespace streamld::store::postgres {
 
-using commit_report = std::span<const store_observer::committed_append>;
-
 class group_commit {
 public:
-    struct actions {
-        std::function<void(commit_report, ended_streams)> committed;
-        std::function<void(const postgres_fault&)> failed;
-        std::function<bool()> has_current_functions;
-    };
-
-    group_commit(write_health& health, actions what) : health_(health), actions_(std::move(what)) {}
+    group_commit(write_health& health, commit_hooks hooks)
+        : health_(health), hooks_(std::move(hooks)) {}
 
     /// Answers all but those whose stream is held by another transaction, which come back. `wait`:
     /// how long to wait for it, where all are of one stream; zero: not at all.
@@ -40,7 +31,7 @@ private:
     void fail(append_list& members, const postgres_fault& fault);
 
     write_health& health_;
-    actions actions_;
+    commit_hooks hooks_;
 };
 
 /// Everybody whose deadline has passed is refused and taken out.

@@ -2,11 +2,12 @@
 
 #include "store/common/refusals.hpp"
 #include "store/common/validation.hpp"
+#include "store/postgres/append/append_group.hpp"
+#include "store/postgres/consumer_table.hpp"
 #include "store/postgres/libpq/callers_statement.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/read/event_table.hpp"
-#include "store/postgres/reader.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/read/page_builder.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <optional>
 #include <utility>
@@ -45,11 +46,12 @@ public:
         }
         owner_.open_.insert(this);
         loop().spawn(keep_deadline(shared_from_this()));
-        std::vector<query> opening;
-        opening.emplace_back(queries::begin);
         // The transaction runs the application's statements, so it has the limits of the role.
-        opening.push_back(time_limits::restore_defaults(db_->server_version()));
-        opening.emplace_back("SET LOCAL streamld.format = 2"); // See reject_format_1().
+        auto opening = pipeline_of(
+            begin_sql,
+            time_limits::restore_defaults(db_->server_version()),
+            "SET LOCAL streamld.format = 2" // See reject_format_1().
+        );
         co_await step(std::move(opening), "ROLLBACK");
         co_return nothing{};
     }
@@ -58,12 +60,11 @@ public:
         checked_append& kept =
             *kept_.emplace_back(std::make_unique<checked_append>(std::move(publish)));
         std::vector<const checked_append*> alone{&kept};
-        std::vector<query> call;
         const auto left =
             std::chrono::duration_cast<std::chrono::milliseconds>(deadline_ - clock::now());
-        call.push_back(append_query(alone, std::max(left, std::chrono::milliseconds(1))));
-        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
-        const append_answer answer = answers_of(rows.at(0)).at(0);
+        query call = append_query(alone, std::max(left, std::chrono::milliseconds(1)));
+        const result rows = co_await step(std::move(call));
+        const append_answer answer = answers_of(rows).at(0);
         if (const auto refusal = refusal_of(answer)) std::rethrow_exception(refusal);
         answers_.push_back(answer);
         stored_.push_back(&kept);
@@ -71,34 +72,29 @@ public:
     }
 
     awaitable<save_outcome> save_offset(std::string stream, std::string consumer, offset_t offset) {
-        std::vector<query> call;
-        call.push_back(save_offset_query(stream, consumer, offset));
-        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
-        co_return save_outcome_of(rows.at(0));
+        const result rows = co_await step(save_offset_query(stream, consumer, offset));
+        co_return save_outcome_of(rows);
     }
 
     awaitable<offset_t> saved_offset(std::string stream, std::string consumer) {
-        std::vector<query> call;
-        call.emplace_back(queries::find_consumer).text(stream).text(consumer);
-        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
-        co_return saved_offset_of(rows.at(0));
+        const result rows = co_await step(saved_offset_query(stream, consumer));
+        co_return saved_offset_of(rows);
     }
 
     awaitable<event_page> read(read_request request) {
-        std::vector<query> call;
         const std::vector<read_request> single(1, request);
-        call.push_back(pages_query(single, request.bytes_max));
-        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
-        co_return page_in(rows.at(0), 0, rows.at(0).rows() - 1);
+        const result rows = co_await step(pages_query(single, request.bytes_max));
+        co_return std::move(pages_in(rows).at(0));
     }
 
     // A statement that fails takes back only itself, as on SQLite.
     awaitable<std::vector<tx_handle::sql_row>>
     execute(std::string sql, std::vector<tx_handle::sql_value> parameters) {
-        std::vector<query> calls;
-        calls.emplace_back("SAVEPOINT streamld_step");
-        calls.push_back(callers_query(sql, parameters));
-        calls.emplace_back("RELEASE SAVEPOINT streamld_step");
+        auto calls = pipeline_of(
+            "SAVEPOINT streamld_step",
+            callers_query(sql, parameters),
+            "RELEASE SAVEPOINT streamld_step"
+        );
         std::optional<error> fault;
         std::vector<result> rows;
         try {
@@ -111,21 +107,17 @@ public:
     }
 
     awaitable<nothing> commit() {
-        std::vector<query> ending;
-        ending.emplace_back(queries::commit);
-        co_await step(std::move(ending), "ROLLBACK");
+        co_await step(query("COMMIT"));
         stored_publishes stored;
         for (std::size_t i = 0; i < stored_.size(); ++i)
             stored.add(*stored_[i], answers_[i]);
-        if (!stored.empty()) owner_.actions_.committed(stored.appends, std::move(stored.ended));
+        if (!stored.empty()) owner_.hooks_.committed(stored.appends, std::move(stored.ended));
         end(nullptr);
         co_return nothing{};
     }
 
     awaitable<nothing> roll_back() {
-        std::vector<query> ending;
-        ending.emplace_back("ROLLBACK");
-        co_await step(std::move(ending), "ROLLBACK");
+        co_await step(query("ROLLBACK"));
         end(nullptr);
         co_return nothing{};
     }
@@ -137,6 +129,11 @@ public:
     }
 
 private:
+    awaitable<result> step(query statement) {
+        std::vector<result> results = co_await step(pipeline_of(std::move(statement)), "ROLLBACK");
+        co_return std::move(results.at(0));
+    }
+
     awaitable<std::vector<result>> step(std::vector<query> queries, const char* recovery) {
         if (is_over_)
             std::rethrow_exception(fault_ ? fault_ : std::make_exception_ptr(transaction_over()));
@@ -150,7 +147,7 @@ private:
         }
         is_stepping_ = false;
         if (!fault) co_return results;
-        owner_.actions_.failed(*fault);
+        owner_.hooks_.failed(*fault);
         const bool is_late = clock::now() >= deadline_;
         if (db_->is_broken() || db_->is_overdue() || !db_->is_in_transaction())
             end(std::make_exception_ptr(

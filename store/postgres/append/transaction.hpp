@@ -4,7 +4,7 @@
 // it is.
 
 #include "store/engine.hpp"
-#include "store/postgres/append/group_commit.hpp"
+#include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 
@@ -21,8 +21,8 @@ class open_transaction;
 /// Those that are open. The engine's loop; outlives them.
 class transactions {
 public:
-    transactions(engine_loop& loop, pool& from, group_commit::actions what)
-        : loop_(loop), pool_(from), actions_(std::move(what)) {}
+    transactions(engine_loop& loop, pool& from, const commit_hooks& hooks)
+        : loop_(loop), pool_(from), hooks_(hooks) {}
 
     /// Commits when `work` returns, rolls back when it throws or the deadline passes. Any thread.
     boost::asio::awaitable<void>
@@ -36,7 +36,7 @@ private:
 
     engine_loop& loop_;
     pool& pool_;
-    group_commit::actions actions_;
+    const commit_hooks& hooks_;
     std::set<open_transaction*> open_;
 };
 

@@ -13,13 +13,24 @@ namespace {
 
 // The exact name takes precedence, so that a name with capital letters needs no quotes.
 constexpr const char* find_source_table = R"(
-SELECT c.oid::text, format('%I.%I', n.nspname, c.relname), c.relname,
+SELECT c.oid::bigint, format('%I.%I', n.nspname, c.relname), c.relname,
     c.relkind IN ('r', 'p') AND n.nspname NOT IN ('streamld', 'pg_catalog'),
     (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
     c.relrowsecurity, c.relpersistence = 'u', row_security_active(c.oid) AND pg_has_role(c.relowner, 'USAGE')
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE c.oid = (SELECT coalesce(to_regclass(quote_ident($1)), to_regclass($1))))";
+
+struct source_table_row {
+    std::int64_t oid = 0;
+    std::string name;
+    std::string plain_name;
+    bool is_ordinary = false;
+    bool has_deferrable_key = false;
+    bool has_row_security = false;
+    bool is_unlogged = false;
+    bool hides_rows = false;
+};
 
 constexpr const char* list_source_columns = R"(
 SELECT attname, attgenerated = 'v'
@@ -88,6 +99,15 @@ CROSS JOIN LATERAL (
 ) AS n (former, present, highest)
 ORDER BY stream)";
 
+struct traced_record_row {
+    capture_record_row record;
+    bool has_disabled_triggers = false;
+    std::string conditions;
+    std::string former_names;
+    std::string present_names;
+    std::string added_columns;
+};
+
 constexpr const char* find_newest_row = R"(
 SELECT e.payload_text
 FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
@@ -116,55 +136,38 @@ public:
     }
 
     capture_generation generation() override {
-        return capture_generation_of(db_.ask(find_capture_generation));
+        return db_.ask(find_capture_objects).one<capture_objects>().generation;
     }
 
     std::optional<source_table> find_table(const std::string& name) override {
-        const result found = db_.ask(find_source_table, {name});
-        if (found.rows() == 0) return std::nullopt;
-        const std::string oid = found.text(0, 0);
+        const auto found = db_.ask(find_source_table, name).first<source_table_row>();
+        if (!found) return std::nullopt;
         source_table table{
-            .name = found.text(0, 1),
-            .plain_name = found.text(0, 2),
-            .is_ordinary = found.boolean(0, 3),
-            .has_deferrable_key = found.boolean(0, 4),
-            .hides_rows = found.boolean(0, 7),
+            .name = found->name,
+            .plain_name = found->plain_name,
+            .key = db_.ask(list_source_key, found->oid).all<std::string>(),
+            .trigger_sql = db_.ask(list_trigger_functions, found->oid).all<std::string>(),
+            .is_ordinary = found->is_ordinary,
+            .has_deferrable_key = found->has_deferrable_key,
+            .hides_rows = found->hides_rows,
         };
-        if (found.boolean(0, 5))
+        if (found->has_row_security)
             table.warnings.emplace_back("row-level security does not apply to the stream's readers"
             );
-        if (found.boolean(0, 6))
+        if (found->is_unlogged)
             table.warnings.emplace_back(
                 "the table is unlogged, so a crash empties it and makes the stream stale"
             );
-        const result functions = db_.ask(list_trigger_functions, {oid});
-        for (int row = 0; row < functions.rows(); ++row)
-            table.trigger_sql.push_back(functions.text(row, 0));
-        const result columns = db_.ask(list_source_columns, {oid});
-        for (int row = 0; row < columns.rows(); ++row) {
-            const bool is_virtual = columns.boolean(row, 1);
-            (is_virtual ? table.virtual_columns : table.columns).push_back(columns.text(row, 0));
-        }
-        const result key = db_.ask(list_source_key, {oid});
-        for (int row = 0; row < key.rows(); ++row)
-            table.key.push_back(key.text(row, 0));
+        for (const auto& [column, is_virtual] :
+             db_.ask(list_source_columns, found->oid).all<std::string, bool>())
+            (is_virtual ? table.virtual_columns : table.columns).push_back(column);
         return table;
     }
 
     target_stream inspect_stream(const stream_range& streams) override {
         if (!has_store()) return {};
-        const result found = db_.ask(
-            inspect_target_stream,
-            {streams.low, streams.high(), streams.is_prefix ? "true" : "false"}
-        );
-        return {
-            found.boolean(0, 0),
-            found.boolean(0, 1),
-            found.boolean(0, 2),
-            found.boolean(0, 3),
-            found.boolean(0, 4),
-            found.boolean(0, 5),
-            found.boolean(0, 6)};
+        return db_.ask(inspect_target_stream, streams.low, streams.high(), streams.is_prefix)
+            .one<target_stream>();
     }
 
     std::string normalize(
@@ -172,7 +175,8 @@ public:
     ) override {
         constexpr const char* find_type = "SELECT format_type(atttypid, -1) FROM pg_attribute "
                                           "WHERE attrelid = $1::regclass AND attname = $2";
-        const std::string type = db_.ask(find_type, {table.name, column}).first_text();
+        const std::string type =
+            db_.ask(find_type, table.name, column).first<std::string>().value_or("");
         // The settings and the result are those of capture_condition_text() in a trigger.
         const std::string sql = R"(
             SELECT CASE pg_typeof(CASE WHEN false THEN v END) WHEN 'numeric'::regtype THEN trim_scale(v::text::numeric)::text ELSE v::text END
@@ -182,7 +186,7 @@ public:
         try {
             session_.transact([&] {
                 db_.run_script(use_trigger_settings);
-                text = db_.ask(sql, {value}).first_text();
+                text = db_.ask(sql, value).first<std::string>().value_or("");
             });
         } catch (const error& fault) {
             db_.run_script("ROLLBACK"); // This throws if the cause was an outage.
@@ -197,14 +201,14 @@ public:
     std::vector<capture_record> read_records() override {
         std::vector<capture_record> found;
         if (generation() == capture_generation::none) return found;
-        const result rows = db_.ask(list_capture_records);
-        for (int row = 0; row < rows.rows(); ++row) {
-            capture_record& record = found.emplace_back(capture_record::from_row(rows.texts(row)));
-            record.has_disabled_triggers = rows.boolean(row, 9);
-            record.conditions = conditions_from_json(rows.text(row, 10));
-            record.added_columns = parse_column_names(rows.text(row, 13));
-            const auto former = parse_column_names(rows.text(row, 11));
-            const auto present = parse_column_names(rows.text(row, 12));
+        for (const traced_record_row& row :
+             db_.ask(list_capture_records).all<traced_record_row>()) {
+            capture_record& record = found.emplace_back(capture_record::from_row(row.record));
+            record.has_disabled_triggers = row.has_disabled_triggers;
+            record.conditions = conditions_from_json(row.conditions);
+            record.added_columns = parse_column_names(row.added_columns);
+            const auto former = parse_column_names(row.former_names);
+            const auto present = parse_column_names(row.present_names);
             for (std::size_t at = 0; at < former.size(); ++at)
                 record.present_names[former[at]] = present.at(at);
         }
@@ -214,7 +218,8 @@ public:
     capture_list status() override {
         const capture_generation installed = generation();
         if (installed == capture_generation::none) return {};
-        return parse_capture_status(db_.ask(capture_queries_for(installed).status), installed);
+        return parse_capture_status(db_.ask(capture_queries_for(installed).status), installed)
+            .captures;
     }
 
     bool is_empty(const source_table& table) override {
@@ -223,39 +228,24 @@ public:
     }
 
     std::string newest_row(const stream_range& streams) override {
-        return session_.ask_in_transaction(find_newest_row, {streams.low, streams.high()})
-            .first_text();
+        return session_.ask_in_transaction(find_newest_row, streams.low, streams.high())
+            .first<std::string>()
+            .value_or("");
     }
 
     row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) override {
-        const result counts = compare(
-            plan,
-            "SELECT * FROM streamld.capture_compare(" + capture_arguments_sql(plan) + ", $1)",
-            {depth == comparison_depth::values ? "true" : "false"}
-        );
-        const auto count = [&counts](int column) { return counts.integer(0, column); };
-        return {count(0), count(1), count(2), count(3), count(4)};
+        const std::string sql =
+            "SELECT * FROM streamld.capture_compare(" + capture_arguments_sql(plan) + ", $1)";
+        return compare(plan, query(sql, depth == comparison_depth::values)).one<row_comparison>();
     }
 
     std::vector<column_match> match_columns(
         const capture_plan& plan, const std::vector<std::string>& hidden, published_value rows
     ) override {
-        const result counts = compare(
-            plan,
-            "SELECT * FROM streamld.capture_match_columns(" + capture_arguments_sql(plan) +
-                ", $1, $2)",
-            {column_names_json(hidden), rows == published_value::unchanged ? "true" : "false"}
-        );
-        std::vector<column_match> pairs;
-        pairs.reserve(static_cast<std::size_t>(counts.rows()));
-        for (int row = 0; row < counts.rows(); ++row)
-            pairs.push_back(
-                {counts.text(row, 0),
-                 counts.text(row, 1),
-                 counts.integer(row, 2),
-                 counts.integer(row, 3)}
-            );
-        return pairs;
+        const std::string sql = "SELECT * FROM streamld.capture_match_columns(" +
+                                capture_arguments_sql(plan) + ", $1::json, $2)";
+        const query match(sql, column_names_json(hidden), rows == published_value::unchanged);
+        return compare(plan, match).all<column_match>();
     }
 
     std::string install_sql(const capture_plan& plan) override { return install_capture_sql(plan); }
@@ -272,14 +262,15 @@ public:
     void prepare() override {
         session_.prepare_store();
         install_shared_objects(session_);
-        if (!session_.options().is_gateway && db_.ask(find_capture_updates).boolean(0, 1))
+        if (!session_.options().is_gateway &&
+            db_.ask(find_capture_updates).one<capture_updates>().needs_indexes)
             try_run(add_capture_indexes_sql());
     }
 
     void update_shared_objects() override {
-        const result updates = db_.ask(find_capture_updates);
-        if (updates.boolean(0, 0) && !try_run(shared_capture_sql())) return;
-        if (updates.boolean(0, 1) && db_.ask(can_index_quickly).boolean(0, 0))
+        const auto updates = db_.ask(find_capture_updates).one<capture_updates>();
+        if (updates.needs_functions && !try_run(shared_capture_sql())) return;
+        if (updates.needs_indexes && db_.ask(can_index_quickly).one<bool>())
             try_run(add_capture_indexes_sql());
     }
 
@@ -290,7 +281,7 @@ public:
             EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing)";
         session_.change_schema([&] {
             require_version(capture.stream, capture.version);
-            db_.ask(sql, {capture.stream, code});
+            db_.ask(sql, capture.stream, code);
         });
     }
 
@@ -300,13 +291,10 @@ public:
             ON CONFLICT (stream) DO UPDATE SET holder = $2, expires_at = excluded.expires_at
             WHERE $4 OR l.holder = $2 OR l.expires_at <= clock_timestamp()
             RETURNING 1)";
-        const std::string seconds = std::to_string(lease.duration.count());
-        return session_
-                   .ask_in_transaction(
-                       sql,
-                       {lease.stream, lease.holder, seconds, lease.takes_over ? "true" : "false"}
-                   )
-                   .rows() > 0;
+        const result claimed = session_.ask_in_transaction(
+            sql, lease.stream, lease.holder, lease.duration.count(), lease.takes_over
+        );
+        return claimed.rows() > 0;
     }
 
     void install(const capture_plan& plan) override {
@@ -314,13 +302,13 @@ public:
         session_.change_schema([&] {
             // This lock excludes changes of columns and triggers, but delays no writer. Autovacuum
             // gives way to a request for it only after a second.
-            const std::string timeout = db_.ask("SHOW lock_timeout").first_text();
+            const std::string timeout = db_.ask("SHOW lock_timeout").one<std::string>();
             db_.run_script(
                 "SET LOCAL lock_timeout = '2s'; LOCK TABLE " + plan.table.name +
                 " IN SHARE UPDATE EXCLUSIVE MODE"
             );
-            db_.ask("SELECT streamld.capture_lock($1)", {plan.stream});
-            db_.ask("SELECT set_config('lock_timeout', $1, true)", {timeout});
+            db_.ask("SELECT streamld.capture_lock($1)", plan.stream);
+            db_.ask("SELECT set_config('lock_timeout', $1, true)", timeout);
             require_version(plan.stream, plan.expected_version);
             db_.run_script(attach_capture_sql(plan, !session_.options().is_gateway));
         });
@@ -331,29 +319,24 @@ public:
     std::int64_t count_rows(const capture_plan& plan) override {
         const std::string sql = "SELECT count(*) FROM (SELECT " + capture_arguments_sql(plan) +
                                 ") AS a (name, spec), streamld.capture_published(spec)";
-        return session_.ask_in_transaction(sql).integer(0, 0);
+        return session_.ask_in_transaction(sql).one<std::int64_t>();
     }
 
     std::vector<std::int64_t> pending_sweeps() override {
-        const result tasks = db_.ask("SELECT serial FROM streamld.leftover WHERE NOT is_waiting");
-        std::vector<std::int64_t> serials(static_cast<std::size_t>(tasks.rows()));
-        for (int row = 0; std::int64_t & serial : serials)
-            serial = tasks.integer(row++, 0);
-        return serials;
+        return db_.ask("SELECT serial FROM streamld.leftover WHERE NOT is_waiting")
+            .all<std::int64_t>();
     }
 
     void erase_remnants(const stream_range& streams) override {
         constexpr const char* sql = R"(
             DELETE FROM streamld.key_checkpoint
             WHERE true = ANY (tombstones) AND stream_id IN (SELECT id FROM streamld.stream_identity WHERE name >= $1 AND name < $2))";
-        session_.ask_in_transaction(sql, {streams.low, streams.high()});
+        session_.ask_in_transaction(sql, streams.low, streams.high());
     }
 
 private:
     /// Publishes the queued changes, and then runs a query that calls a function of compare.sql.
-    result compare(
-        const capture_plan& plan, const std::string& sql, const std::vector<std::string>& parameters
-    ) {
+    result compare(const capture_plan& plan, const query& statement) {
         require_ownership(plan.table.name);
         const bool is_current = generation() == capture_generation::current;
         if (is_current) drain_capture(session_, plan.stream);
@@ -362,9 +345,9 @@ private:
         session_.transact([&] {
             db_.run_script("SAVEPOINT unprepared");
             if (!is_current) db_.run_script(shared_capture_sql());
-            if (db_.ask("SELECT to_regproc('streamld.capture_match_columns')").is_null(0, 0))
+            if (db_.ask("SELECT to_regproc('streamld.capture_match_columns') IS NULL").one<bool>())
                 db_.run_script(std::string(embedded_sql("postgres/capture/compare.sql")));
-            counts = db_.ask(sql, parameters);
+            counts = db_.ask(statement);
             db_.run_script("ROLLBACK TO unprepared");
         });
         return counts;
@@ -375,19 +358,20 @@ private:
     }
 
     void require_ownership(const std::string& table) {
-        const result found = db_.ask(find_other_owner, {table});
+        const result found = db_.ask(find_other_owner, table);
         if (found.rows() == 0) return;
+        const auto [owner, role] = found.one<std::string, std::string>();
         throw error(
             errc::precondition,
-            "the role " + found.text(0, 1) +
+            "the role " + role +
                 " must own both the table and the schema streamld, or be a member of the roles "
                 "that do; it lacks the privileges of the role " +
-                found.text(0, 0) + ", so run `streamld capture` with another role"
+                owner + ", so run `streamld capture` with another role"
         );
     }
 
     bool has_store() {
-        return !db_.ask("SELECT to_regclass('streamld.stream_head')").is_null(0, 0);
+        return db_.ask("SELECT to_regclass('streamld.stream_head') IS NOT NULL").one<bool>();
     }
 
     capture_session session_;

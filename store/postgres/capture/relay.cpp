@@ -2,9 +2,8 @@
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/capture/state.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/watch/restore_detector.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,19 +31,21 @@ constexpr std::chrono::seconds queue_check_interval_min{30};
 constexpr std::chrono::minutes queue_check_interval_max{5};
 constexpr std::chrono::seconds suspicious_backlog_age{5};
 
+boost::asio::awaitable<capture_objects> read_capture_objects(connection& db, deadline_t until) {
+    query select(find_capture_objects);
+    const result row = co_await ask(db, std::move(select.allow_prepare()), until);
+    co_return row.one<capture_objects>();
+}
+
 } // namespace
 
 boost::asio::awaitable<std::string>
 find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
-    query find_objects(find_capture_generation);
-    find_objects.allow_prepare();
-    const result objects = co_await ask(db, std::move(find_objects), until);
-    const capture_generation generation = capture_generation_of(objects);
-    if (generation == capture_generation::none) co_return std::string();
-    query find_newest(capture_queries_for(generation).newest_queued);
-    find_newest.text(stream).text(through).allow_prepare();
-    const result newest = co_await ask(db, std::move(find_newest), until);
-    co_return newest.text(0, 0);
+    const capture_objects objects = co_await read_capture_objects(db, until);
+    if (objects.generation == capture_generation::none) co_return std::string();
+    query find_newest(capture_queries_for(objects.generation).newest_queued, stream, through);
+    const result newest = co_await ask(db, std::move(find_newest.allow_prepare()), until);
+    co_return newest.one<std::string>();
 }
 
 capture_relay::capture_relay(
@@ -125,16 +126,17 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     const auto started = clock::now();
     query find_pending(capture_queries_for(generation_).backlog);
     find_pending.allow_prepare();
-    const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
+    const result rows = co_await ask(*db, std::move(find_pending), started + relay_timeout);
+    const auto pending = rows.all<std::string>();
     note_backlog(pending);
-    if (pending.rows() == 0) {
+    if (pending.empty()) {
         // Without the list of progress.sql, the poll passes the rows that a snapshot retains.
         const auto elapsed = std::chrono::duration_cast<milliseconds>(clock::now() - started);
         co_return std::clamp(4 * elapsed, relay_pause, relay_pause_max);
     }
     milliseconds pause = relay_pause;
-    for (int row = 0; row < pending.rows() && !is_closing_; ++row) {
-        const std::string stream = pending.text(row, 0);
+    for (const std::string& stream : pending) {
+        if (is_closing_) break;
         const bool has_more = co_await drain(*db, stream);
         if (has_more) pause = {};
     }
@@ -144,21 +146,19 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
-    query find_objects(find_capture_generation);
-    find_objects.allow_prepare();
-    const result objects = co_await ask(db, std::move(find_objects), until);
-    generation_ = capture_generation_of(objects);
-    const bool may_write = objects.boolean(0, 1) && !is_read_only_;
+    const capture_objects objects = co_await read_capture_objects(db, until);
+    generation_ = objects.generation;
+    const bool may_write = objects.is_writable && !is_read_only_;
     has_captures_ = may_write && generation_ != capture_generation::none;
     std::string stamp;
     if (generation_ == capture_generation::current) {
         if (may_write) co_await check_grown_streams(db);
-        if (may_write && objects.boolean(0, 2)) co_await check_queue(db);
+        if (may_write && objects.may_check_queue) co_await check_queue(db);
         until = clock::now() + relay_inspection_timeout;
         query read_stamp("SELECT streamld.capture_stamp()");
         read_stamp.allow_prepare();
         const result row = co_await ask(db, std::move(read_stamp), until);
-        stamp = row.text(0, 0);
+        stamp = row.one<std::string>();
     }
     bool needs_inspection = false;
     if (generation_ == capture_generation::none) {
@@ -166,34 +166,27 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     } else if (stamp.empty() || stamp != stamp_ || clock::now() >= status_expires_) {
         query read_status(capture_queries_for(generation_).status);
         const result rows = co_await ask(db, std::move(read_status), until);
-        const std::size_t known = captures_.size();
-        captures_ = parse_capture_status(rows, generation_);
-        if (captures_.size() > known) note_unknown_growth();
+        capture_report report = parse_capture_status(rows, generation_);
+        if (report.captures.size() > captures_.size()) note_unknown_growth();
+        captures_ = std::move(report.captures);
         status_expires_ = clock::now() + status_age_max;
-        for (int row = 0; row < rows.rows(); ++row)
-            needs_inspection |= may_write && rows.text(row, rows.columns() - 1) == "true";
+        needs_inspection = may_write && report.needs_inspection;
         if (may_write && generation_ == capture_generation::current && !captures_.empty()) {
             // The repair of any one capture updates the shared objects.
-            query find_updates(find_capture_updates);
-            const result updates = co_await ask(db, std::move(find_updates), until);
-            captures_.front().is_outdated |= updates.boolean(0, 0) || updates.boolean(0, 1);
+            const result row = co_await ask(db, query(find_capture_updates), until);
+            const auto updates = row.one<capture_updates>();
+            captures_.front().is_outdated |= updates.needs_functions || updates.needs_indexes;
         }
     }
     stamp_ = needs_inspection ? "" : stamp;
     observer_.captures_inspected(captures_);
     has_captures_ = has_captures_ && !captures_.empty();
-    if (!needs_inspection) co_return;
-
-    std::vector<query> pipeline = begin_write(until);
-    pipeline.emplace_back("SELECT streamld.capture_inspect()");
-    pipeline.emplace_back(queries::commit);
-    co_await db.exchange(std::move(pipeline), until);
+    if (needs_inspection)
+        co_await write_durably(db, query("SELECT streamld.capture_inspect()"), until);
 }
 
-void capture_relay::note_backlog(const result& pending) {
-    std::set<std::string_view> waiting;
-    for (int row = 0; row < pending.rows(); ++row)
-        waiting.insert(pending.bytes(row, 0));
+void capture_relay::note_backlog(const std::vector<std::string>& pending) {
+    const std::set<std::string_view> waiting(pending.begin(), pending.end());
     const auto now = clock::now();
     for (auto& [capture, empty_at] : empty_at_)
         if (!waiting.contains(capture)) empty_at = now;
@@ -217,11 +210,10 @@ boost::asio::awaitable<std::string>
 capture_relay::find_delayed_stream(connection& db, std::string capture, deadline_t until) const {
     const auto status = std::ranges::find(captures_, capture, &capture_status::stream);
     if (status == captures_.end() || !status->streams.is_prefix) co_return capture;
-    query find_oldest("SELECT streamld.capture_oldest_stream($1)");
-    find_oldest.text(capture);
+    query find_oldest("SELECT streamld.capture_oldest_stream($1)", capture);
     try {
         const result oldest = co_await ask(db, std::move(find_oldest), until);
-        co_return oldest.is_null(0, 0) ? capture : oldest.text(0, 0);
+        co_return oldest.one<std::optional<std::string>>().value_or(capture);
     } catch (const postgres_fault& fault) {
         if (fault.which() != errc::foreign) throw; // An earlier script lacks the function.
     }
@@ -243,18 +235,12 @@ void capture_relay::note_unknown_growth() noexcept {
 boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) {
     if (grown_.empty() && !may_all_have_grown_) co_return;
     const auto until = clock::now() + relay_timeout;
-    std::vector<query> pipeline = begin_write(until);
     const std::vector<std::string> names(grown_.begin(), grown_.end());
-    pipeline
-        .emplace_back("SELECT streamld.capture_check_heads(nullif(ARRAY(SELECT "
-                      "json_array_elements_text($1::json)), '{}'))")
-        .text(column_names_json(names))
-        .allow_prepare();
-    pipeline.emplace_back(queries::commit);
+    query check("SELECT streamld.capture_check_heads(nullif($1, '{}'))", names);
     grown_.clear();
     may_all_have_grown_ = false;
     try {
-        co_await db.exchange(std::move(pipeline), until);
+        co_await write_durably(db, std::move(check.allow_prepare()), until);
     } catch (const error&) {
         note_unknown_growth();
         throw;
@@ -266,9 +252,6 @@ boost::asio::awaitable<void> capture_relay::check_queue(connection& db) {
     const auto started = clock::now();
     if (started < next_queue_check_) co_return;
     const auto until = started + relay_timeout;
-    std::vector<query> pipeline = begin_write(until);
-    pipeline.emplace_back("SELECT streamld.capture_check_queue()");
-    pipeline.emplace_back(queries::commit);
     const auto schedule_next = [&] {
         next_queue_check_ =
             started +
@@ -277,7 +260,7 @@ boost::asio::awaitable<void> capture_relay::check_queue(connection& db) {
             );
     };
     try {
-        co_await db.exchange(std::move(pipeline), until);
+        co_await write_durably(db, query("SELECT streamld.capture_check_queue()"), until);
     } catch (const error&) {
         schedule_next();
         throw;
@@ -290,16 +273,12 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
     const auto until = clock::now() + relay_timeout;
     std::vector<query> pipeline = begin_write(until);
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
-    pipeline.emplace_back(capture_queries_for(generation_).publish)
-        .text(stream)
-        .text(cursors_[stream])
-        .allow_prepare();
-    pipeline.emplace_back(queries::commit);
-    const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
-    const result& cursor = results.at(results.size() - 2);
-    if (cursor.is_null(0, 0)) co_return false;
-    cursors_[stream] = cursor.text(0, 0);
-    co_return true;
+    query publish(capture_queries_for(generation_).publish, stream, cursors_[stream]);
+    publish.allow_prepare();
+    const result row = co_await commit_with(db, std::move(pipeline), std::move(publish), until);
+    const auto last_stream = row.one<std::optional<std::string>>();
+    if (last_stream) cursors_[stream] = *last_stream;
+    co_return last_stream.has_value();
 }
 
 void capture_relay::log_fault(const postgres_fault& fault) {

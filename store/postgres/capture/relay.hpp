@@ -68,7 +68,7 @@ private:
     boost::asio::awaitable<void> check_grown_streams(connection& db);
     boost::asio::awaitable<void> check_queue(connection& db);
     boost::asio::awaitable<bool> drain(connection& db, std::string stream);
-    void note_backlog(const result& pending);
+    void note_backlog(const std::vector<std::string>& pending);
     void log_fault(const postgres_fault& fault);
 
     engine_loop& loop_;

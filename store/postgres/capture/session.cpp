@@ -1,7 +1,7 @@
 #include "store/postgres/capture/session.hpp"
 
-#include "store/postgres/queries.hpp"
 #include "store/postgres/schema/schema.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <thread>
 
@@ -46,16 +46,8 @@ bool capture_session::try_change_schema(const std::function<void()>& work) {
 
 // A comparison can take long, so it does not take the lock of begin_schema_change.
 void capture_session::transact(const std::function<void()>& work) {
-    db_.ask(queries::begin);
+    db_.ask(begin_sql);
     if (!try_commit(work)) throw_locked();
-}
-
-result capture_session::ask_in_transaction(
-    const std::string& sql, const std::vector<std::string>& parameters
-) {
-    result rows;
-    transact([&] { rows = db_.ask(sql, parameters); });
-    return rows;
 }
 
 bool capture_session::try_commit(const std::function<void()>& work) {

@@ -30,8 +30,13 @@ public:
 
     /// Runs a transaction whose locks block no writer. Its statements can take any time.
     void transact(const std::function<void()>& work);
-    result
-    ask_in_transaction(const std::string& sql, const std::vector<std::string>& parameters = {});
+
+    template <class... Arguments>
+    result ask_in_transaction(const std::string& sql, const Arguments&... arguments) {
+        result rows;
+        transact([&] { rows = db_.ask(sql, arguments...); });
+        return rows;
+    }
 
 private:
     /// Runs `work` in the open transaction. Returns false if a lock was not available in time.

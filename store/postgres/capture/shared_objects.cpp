@@ -34,13 +34,13 @@ ON CONFLICT (key) DO UPDATE SET value = excluded.value)";
 void install_shared_objects(capture_session& session) {
     blocking_connection& db = session.db();
     const std::string script = shared_capture_sql();
-    const auto stamp = [&] { return db.ask(select_objects_stamp, {script}).first_text(); };
+    const auto stamp = [&] { return db.ask(select_objects_stamp, script).one<std::string>(); };
     session.change_schema([&] {
-        if (db.ask(find_objects_stamp).first_text() == stamp()) {
+        if (db.ask(find_objects_stamp).first<std::string>() == stamp()) {
             db.run_script("SELECT streamld.capture_inspect()"); // See the end of state.sql.
         } else {
             db.run_script(script);
-            db.ask(save_objects_stamp, {stamp()});
+            db.ask(save_objects_stamp, stamp());
         }
     });
 }

@@ -1,8 +1,10 @@
 #include "store/postgres/capture/state.hpp"
 
+#include "store/postgres/write_transaction.hpp"
+
 namespace streamld::store::postgres {
 
-const char* const find_capture_generation = R"(
+const char* const find_capture_objects = R"(
     SELECT
         CASE
             WHEN EXISTS (SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('streamld.capture_state') AND attname = 'conditions') THEN 3
@@ -22,19 +24,15 @@ const char* const find_capture_updates = R"(
     FROM pg_proc, pg_has_role(proowner, 'USAGE') AS is_owner
     WHERE oid = 'streamld.capture_backlog'::regproc)";
 
-capture_generation capture_generation_of(const result& row) {
-    return static_cast<capture_generation>(row.integer(0, 0));
-}
-
 capture_queries capture_queries_for(capture_generation generation) noexcept {
     constexpr const char* legacy_status = R"(
-        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, '', ''
+        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, '', false
         FROM streamld.capture
         LEFT JOIN streamld.capture_problems USING (stream)
         ORDER BY stream, problem)";
     constexpr const char* status = R"(
         SELECT stream, table_name, columns::text, is_outdated::text, version, problem, changes::text, last_key,
-            (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection::text
+            (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection
         FROM streamld.capture_status AS s
         ORDER BY stream, problem)";
     if (generation == capture_generation::legacy)
@@ -54,11 +52,37 @@ capture_queries capture_queries_for(capture_generation generation) noexcept {
     };
 }
 
-capture_list parse_capture_status(const result& rows, capture_generation generation) {
-    capture_list captures;
-    for (int row = 0; row < rows.rows(); ++row)
-        captures.add_row(rows.texts(row), generation);
-    return captures;
+capture_report parse_capture_status(const result& rows, capture_generation generation) {
+    capture_report report;
+    for (const auto& [row, needs_inspection] : rows.all<capture_status_row, bool>()) {
+        report.captures.add_row(row, generation);
+        report.needs_inspection |= needs_inspection;
+    }
+    return report;
+}
+
+void report_captures(blocking_connection& db, store_observer& observer) {
+    const auto generation = db.ask(find_capture_objects).one<capture_objects>().generation;
+    if (generation == capture_generation::none) return;
+    try {
+        std::vector<query> pipeline =
+            begin_write(std::chrono::steady_clock::now() + std::chrono::seconds(1));
+        pipeline.emplace_back(capture_queries_for(generation).status);
+        pipeline.emplace_back("COMMIT");
+        observer.captures_inspected(
+            parse_capture_status(db.ask(std::move(pipeline)).at(2), generation).captures
+        );
+    } catch (const error&) {
+        // A locked table must not prevent the start. The capture's relay tries again.
+    }
+}
+
+boost::asio::awaitable<bool>
+lacks_captured_rows(connection& db, std::string capture, deadline_t deadline) {
+    constexpr const char* sql = "SELECT FROM streamld.capture_status WHERE stream = $1 AND problem "
+                                "IN ('rows-trimmed', 'loading')";
+    const result problems = co_await ask(db, query(sql, capture), deadline);
+    co_return problems.rows() > 0;
 }
 
 } // namespace streamld::store::postgres

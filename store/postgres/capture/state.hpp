@@ -3,24 +3,30 @@
 // the blocking client share them. Any thread.
 
 #include "store/capture/status.hpp"
-#include "store/postgres/libpq/result.hpp"
+#include "store/postgres/libpq/blocking_connection.hpp"
 
 namespace streamld::store::postgres {
 
-/// Returns the capture_generation as an integer, whether the server accepts writes, and whether the
-/// role can call capture_check_queue().
-extern const char* const find_capture_generation;
+/// The result of find_capture_objects.
+struct capture_objects {
+    capture_generation generation = capture_generation::none;
+    bool is_writable = false;     // The server accepts writes.
+    bool may_check_queue = false; // The role can call capture_check_queue().
+};
 
-/// For the current generation: returns whether to replace the functions of an earlier script, and
-/// whether to add the indexes. Those need a column that would stop a logical replica without it.
+extern const char* const find_capture_objects;
+
+/// The result of find_capture_updates, which requires the current generation.
+struct capture_updates {
+    bool needs_functions = false; // They come from an earlier script.
+    bool needs_indexes = false; // These need a column that would stop a logical replica without it.
+};
+
 extern const char* const find_capture_updates;
-
-[[nodiscard]] capture_generation capture_generation_of(const result& row);
 
 /// The relay prepares all but `status`, so the result types of their functions must never change.
 struct capture_queries {
-    /// Returns the rows of capture_list::add_row(), as text. A last column says whether
-    /// capture_inspect() has work to do.
+    /// Returns a capture_status_row, and whether capture_inspect() has work to do.
     const char* status;
     const char* backlog;
     const char* publish;       // $1 is the capture, and $2 the last stream visited.
@@ -30,6 +36,20 @@ struct capture_queries {
 /// The generation must not be `none`.
 [[nodiscard]] capture_queries capture_queries_for(capture_generation generation) noexcept;
 
-[[nodiscard]] capture_list parse_capture_status(const result& rows, capture_generation generation);
+struct capture_report {
+    capture_list captures;
+    bool needs_inspection = false;
+};
+
+[[nodiscard]] capture_report
+parse_capture_status(const result& rows, capture_generation generation);
+
+/// Runs at the start. Without it, a gateway's first readers would take a stale stream for a current
+/// one.
+void report_captures(blocking_connection& db, store_observer& observer);
+
+/// As engine::lacks_captured_rows().
+boost::asio::awaitable<bool>
+lacks_captured_rows(connection& db, std::string capture, deadline_t deadline);
 
 } // namespace streamld::store::postgres

@@ -82,7 +82,7 @@ blocking_connection::blocking_connection(
 )
     : where_(std::move(where)), is_setup_(true) {
     connect_with_retries(clock::now() + timeout, observer);
-    user_ = ask("SELECT current_user").text(0, 0);
+    user_ = ask("SELECT current_user").one<std::string>();
 }
 
 // This avoids connection::open(), whose first statement would time out in a busy pooler's queue.
@@ -131,8 +131,7 @@ std::vector<result> blocking_connection::ask(std::vector<query> queries) {
 }
 
 result blocking_connection::ask(query statement) {
-    std::vector<query> queries;
-    queries.push_back(std::move(statement));
+    std::vector<query> queries = pipeline_of(std::move(statement));
     if (!is_setup_ || raw_->is_in_transaction()) return std::move(ask(std::move(queries)).at(0));
     // A start must outlast the locks of a migration. It waits in steps, so that the server still
     // ends the wait of a killed process.
@@ -145,14 +144,6 @@ result blocking_connection::ask(query statement) {
                 throw;
         }
     }
-}
-
-result
-blocking_connection::ask(const std::string& sql, const std::vector<std::string>& parameters) {
-    query statement(sql);
-    for (const std::string& value : parameters)
-        statement.inferred(value);
-    return ask(std::move(statement));
 }
 
 void blocking_connection::run_script(const std::string& sql, const std::function<void()>& tick) {

@@ -33,8 +33,10 @@ public:
     std::vector<result> ask(std::vector<query> queries);
     result ask(query statement);
 
-    /// The server infers the types of the parameters.
-    result ask(const std::string& sql, const std::vector<std::string>& parameters = {});
+    template <class... Arguments>
+    result ask(std::string sql, const Arguments&... arguments) {
+        return ask(query(std::move(sql), arguments...));
+    }
 
     /// See connection::run_script(). `tick` is called five times a second, and at the start and
     /// the end. If it throws, the connection must not be used again.

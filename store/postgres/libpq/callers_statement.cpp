@@ -104,20 +104,21 @@ query callers_query(const std::string& sql, const std::vector<tx_handle::sql_val
         throw error(
             errc::statement, "a statement must not begin, commit or roll back the transaction"
         );
-    query what(sql, answer_format::text);
+    query what(sql);
+    what.request_text();
     for (const auto& value : parameters) {
         if (const auto* integer = std::get_if<std::int64_t>(&value)) {
-            what.inferred(std::to_string(*integer));
+            what.bind(inferred{std::to_string(*integer)});
         } else if (const auto* real = std::get_if<double>(&value)) {
             std::array<char, 64> digits{};
             const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), *real).ptr;
-            what.inferred(std::string_view(digits.data(), end));
+            what.bind(inferred{std::string_view(digits.data(), end)});
         } else if (const auto* text = std::get_if<std::string>(&value)) {
             if (text->find('\0') != std::string::npos)
                 throw error(errc::statement, "a text parameter contains a NUL byte");
-            what.inferred(*text);
+            what.bind(inferred{*text});
         } else {
-            what.null(type_oid::inferred);
+            what.bind(std::optional<inferred>());
         }
     }
     return what;

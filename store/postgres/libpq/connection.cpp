@@ -64,8 +64,7 @@ asio::awaitable<std::unique_ptr<connection>> connection::open(
             "0A000",
             "the database's encoding is " + encoding + ", not UTF8"
         );
-    query claim_session(configure_own_session);
-    claim_session.small(opened->backend_pid());
+    query claim_session(configure_own_session, opened->backend_pid());
     try {
         const result own = co_await ask(*opened, std::move(claim_session), deadline);
         opened->may_share_session_ = own.rows() == 0;
@@ -225,9 +224,7 @@ void connection::abort() noexcept {
 }
 
 asio::awaitable<result> ask(connection& db, query what, deadline_t deadline) {
-    std::vector<query> queries;
-    queries.push_back(std::move(what));
-    std::vector<result> results = co_await db.exchange(std::move(queries), deadline);
+    std::vector<result> results = co_await db.exchange(pipeline_of(std::move(what)), deadline);
     co_return std::move(results.at(0));
 }
 

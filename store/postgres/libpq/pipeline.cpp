@@ -71,7 +71,7 @@ void pipeline::send(const query& next) {
     }
     note_message(std::accumulate(lengths.begin(), lengths.end(), std::size_t{0}));
     const auto count = static_cast<int>(values.size());
-    const auto format = static_cast<int>(next.format());
+    const int format = next.returns_text() ? 0 : 1;
     const auto prepared = prepared_names_.find(next.sql());
     if (next.may_prepare() && prepared != prepared_names_.end()) {
         const char* const name = prepared->second.c_str();
@@ -288,8 +288,7 @@ asio::awaitable<void> pipeline::run_script(std::string sql, deadline_t deadline)
 }
 
 asio::awaitable<void> pipeline::recover(std::string statement, deadline_t deadline) {
-    std::vector<query> queries;
-    queries.emplace_back(std::move(statement));
+    const std::vector<query> queries = pipeline_of(std::move(statement));
     answers ignored;
     try {
         send(queries);

@@ -19,6 +19,17 @@ void put(std::string& to, Unsigned number) {
         to.push_back(static_cast<char>((number >> shift) & 0xFF));
 }
 
+template <class Unsigned>
+std::string in_network_order(Unsigned number) {
+    std::string bytes;
+    put(bytes, number);
+    return bytes;
+}
+
+std::int64_t as_limit(std::size_t limit) noexcept {
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(limit, INT64_MAX));
+}
+
 type_oid array_of(type_oid element) {
     switch (element) {
     case type_oid::boolean:
@@ -70,6 +81,10 @@ void array_builder::add(bool flag) {
     ++count_;
 }
 
+void array_builder::add(std::size_t limit) {
+    add(as_limit(limit));
+}
+
 std::string array_builder::take() && {
     std::string whole;
     whole.reserve(20 + bytes_.size());
@@ -89,71 +104,56 @@ std::string array_builder::take() && {
 
 // ---------------------------------------------------------------- query
 
-std::int64_t as_limit(std::size_t most) noexcept {
-    return static_cast<std::int64_t>(std::min<std::uint64_t>(most, INT64_MAX));
-}
-
 std::string as_lower_bound(const std::string& from) {
     const auto nul = from.find('\0');
     return nul == std::string::npos ? from : from.substr(0, nul) + '\1';
 }
 
-query::query(std::string sql, answer_format format) : sql_(std::move(sql)), format_(format) {
+void query::set_sql(std::string sql) {
     // libpq takes a C string: the part behind a NUL would silently not be run.
-    if (sql_.find('\0') != std::string::npos)
+    if (sql.find('\0') != std::string::npos)
         throw error(errc::statement, "the statement contains a NUL byte");
+    sql_ = std::move(sql);
 }
 
-query& query::text(std::string_view value) & {
-    parameters_.push_back({type_oid::text, false, true, std::string(value)});
-    return *this;
+void query::add(std::string_view text) {
+    parameters_.push_back({type_oid::text, false, true, std::string(text)});
 }
 
-query& query::bytes(std::string_view value) & {
-    parameters_.push_back({type_oid::bytes, false, true, std::string(value)});
-    return *this;
+void query::add(const char* text) {
+    add(std::string_view(text));
 }
 
-query& query::integer(std::int64_t value) & {
-    std::string wire;
-    put(wire, static_cast<std::uint64_t>(value));
-    parameters_.push_back({type_oid::int8, false, true, std::move(wire)});
-    return *this;
+void query::add(bytea value) {
+    parameters_.push_back({type_oid::bytes, false, true, std::string(value.bytes)});
 }
 
-query& query::small(std::int32_t value) & {
-    std::string wire;
-    put(wire, static_cast<std::uint32_t>(value));
-    parameters_.push_back({type_oid::int4, false, true, std::move(wire)});
-    return *this;
+void query::add(inferred value) {
+    // As above: text parameters end at their first NUL.
+    if (value.text.find('\0') != std::string_view::npos)
+        throw error(errc::invalid_payload, "a text value contains a NUL byte");
+    parameters_.push_back({type_oid::inferred, false, false, std::string(value.text)});
 }
 
-query& query::integer_or_null(std::optional<std::int64_t> value) & {
-    return value ? integer(*value) : null(type_oid::int8);
+void query::add(bool flag) {
+    parameters_.push_back({type_oid::boolean, false, true, std::string(1, flag ? '\1' : '\0')});
 }
 
-query& query::boolean(bool value) & {
-    parameters_.push_back({type_oid::boolean, false, true, std::string(1, value ? '\1' : '\0')});
-    return *this;
+void query::add(std::int32_t number) {
+    parameters_.push_back({type_oid::int4, false, true, in_network_order<std::uint32_t>(number)});
 }
 
-query& query::array(array_builder&& values) & {
+void query::add(std::int64_t number) {
+    parameters_.push_back({type_oid::int8, false, true, in_network_order<std::uint64_t>(number)});
+}
+
+void query::add(std::size_t limit) {
+    add(as_limit(limit));
+}
+
+void query::add(array_builder values) {
     const type_oid type = array_of(values.element());
     parameters_.push_back({type, false, true, std::move(values).take()});
-    return *this;
-}
-
-query& query::null(type_oid type) & {
-    parameters_.push_back({type, true, true, {}});
-    return *this;
-}
-
-query& query::inferred(std::string_view value) & {
-    // As above: text parameters end at their first NUL.
-    if (value.find('\0') != std::string_view::npos)
-        throw error(errc::invalid_payload, "a text value contains a NUL byte");
-    parameters_.push_back({type_oid::inferred, false, false, std::string(value)});
-    return *this;
 }
 
 } // namespace streamld::store::postgres

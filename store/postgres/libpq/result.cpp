@@ -1,5 +1,7 @@
 #include "store/postgres/libpq/result.hpp"
 
+#include "store/errors.hpp"
+
 #include <boost/assert.hpp>
 
 #include <libpq-fe.h>
@@ -7,6 +9,18 @@
 #include <charconv>
 
 namespace streamld::store::postgres {
+
+namespace {
+
+std::optional<column_kind> kind_of(type_oid type) noexcept {
+    using enum type_oid;
+    if (type == boolean) return column_kind::boolean;
+    if (type == int2 || type == int4 || type == int8) return column_kind::integer;
+    if (type == text || type == name || type == bytes) return column_kind::string;
+    return std::nullopt;
+}
+
+} // namespace
 
 result::result(pg_result* raw) noexcept : raw_(raw) {}
 
@@ -37,17 +51,6 @@ std::string_view result::bytes(int row, int column) const noexcept {
         static_cast<std::size_t>(PQgetlength(raw_.get(), row, column))};
 }
 
-std::string result::text(int row, int column) const {
-    return std::string(bytes(row, column));
-}
-
-std::vector<std::string> result::texts(int row) const {
-    std::vector<std::string> fields;
-    for (int column = 0; column < columns(); ++column)
-        fields.push_back(text(row, column));
-    return fields;
-}
-
 std::int64_t result::integer(int row, int column) const noexcept {
     BOOST_ASSERT(PQfformat(raw_.get(), column) == 1);
     const std::string_view wire = bytes(row, column);
@@ -69,6 +72,36 @@ std::int64_t result::affected() const noexcept {
     std::int64_t count = 0;
     std::from_chars(number.data(), number.data() + number.size(), count);
     return count;
+}
+
+void result::refuse(const call_site& site, const std::string& problem) const {
+    std::string names;
+    for (int column = 0; column < columns(); ++column)
+        names.append(column > 0 ? ", " : "").append(PQfname(raw_.get(), column));
+    const std::string_view path = site.file;
+    throw error(
+        errc::foreign,
+        std::string("the statement of ") + site.function + "() at " +
+            std::string(path.substr(path.rfind('/') + 1)) + ':' + std::to_string(site.line) +
+            " returns (" + names + "), but " + problem
+    );
+}
+
+void result::check_columns(const std::vector<column_kind>& kinds, const call_site& site) const {
+    int count = columns();
+    while (count > 0 && type(count - 1) == type_oid::void_type)
+        --count;
+    if (count != std::ssize(kinds))
+        refuse(site, "its row type has " + std::to_string(kinds.size()) + " columns");
+    for (int column = 0; const column_kind kind : kinds) {
+        if (kind_of(type(column++)) == kind) continue;
+        constexpr std::array names{"a boolean", "an integer", "text or bytea"};
+        refuse(
+            site,
+            "its row type needs " + std::string(names.at(static_cast<std::size_t>(kind))) +
+                " in column " + std::to_string(column)
+        );
+    }
 }
 
 } // namespace streamld::store::postgres

@@ -1,47 +1,158 @@
 #pragma once
-// The answer to one statement: rows in the binary format (or text, where the query asked for it).
-// Movable; views are valid as long as the result lives. The caller knows the columns' types.
+// The rows that one statement has returned. Views into them are valid as long as the result lives.
+//
+// all(), first() and one() read rows as a row type, whose members take the columns in order:
+//
+//   bool: boolean    integers and enumerations: smallint, integer or bigint
+//   std::string and std::string_view: text, name or bytea
+//   structs and tuples: the columns of their members
+//   std::optional<T>: the columns of T. It is empty if the first of them is NULL.
+//
+// Any other member keeps its default value if its column is NULL. Several template arguments stand
+// for a tuple of them. The functions throw error(errc::foreign) if the number or the types of the
+// columns differ, even without rows. Columns of the type void at the end do not count.
 
 #include "store/postgres/libpq/query.hpp"
 
-#include <cstdint>
+#include <boost/pfr/core.hpp>
+
 #include <memory>
-#include <string>
-#include <string_view>
-#include <vector>
+#include <tuple>
 
 struct pg_result;
 
 namespace streamld::store::postgres {
 
+/// Names a statement in an error, by the place that reads its rows. Clang 14 lacks
+/// std::source_location.
+struct call_site {
+    const char* function;
+    const char* file;
+    int line;
+
+    static constexpr call_site current(
+        const char* function = __builtin_FUNCTION(),
+        const char* file = __builtin_FILE(),
+        int line = __builtin_LINE()
+    ) noexcept {
+        return {function, file, line};
+    }
+};
+
+enum class column_kind { boolean, integer, string };
+
+template <class First, class... Rest>
+using row_of = std::conditional_t<sizeof...(Rest) == 0, First, std::tuple<First, Rest...>>;
+
 class result {
 public:
+    /// Has no rows, and fits every row type.
     result() = default;
     explicit result(pg_result* raw) noexcept; // Takes ownership.
 
     [[nodiscard]] int rows() const noexcept;
-    [[nodiscard]] int columns() const noexcept;
-    [[nodiscard]] bool is_null(int row, int column) const noexcept;
-    [[nodiscard]] type_oid type(int column) const noexcept;
-
-    [[nodiscard]] std::string_view bytes(int row, int column) const noexcept;
-    [[nodiscard]] std::string text(int row, int column) const;
-    [[nodiscard]] std::int64_t integer(int row, int column) const noexcept; // int2, int4 or int8.
-    [[nodiscard]] bool boolean(int row, int column) const noexcept;
-
-    /// The text in the first column of the first row. It is empty if there is no row.
-    [[nodiscard]] std::string first_text() const { return rows() > 0 ? text(0, 0) : ""; }
-
-    /// Calls text() for each column of a row.
-    [[nodiscard]] std::vector<std::string> texts(int row) const;
 
     /// Rows that the statement changed (the number in its command tag).
     [[nodiscard]] std::int64_t affected() const noexcept;
+
+    template <class First, class... Rest>
+    [[nodiscard]] std::vector<row_of<First, Rest...>>
+    all(call_site site = call_site::current()) const {
+        check<row_of<First, Rest...>>(site);
+        std::vector<row_of<First, Rest...>> values(static_cast<std::size_t>(rows()));
+        for (int row = 0; auto& value : values)
+            read(value, row++, 0);
+        return values;
+    }
+
+    /// Returns nothing if there is no row.
+    template <class First, class... Rest>
+    [[nodiscard]] std::optional<row_of<First, Rest...>>
+    first(call_site site = call_site::current()) const {
+        check<row_of<First, Rest...>>(site);
+        std::optional<row_of<First, Rest...>> value;
+        if (rows() > 0) read(value.emplace(), 0, 0);
+        return value;
+    }
+
+    /// Returns the first row, and throws if there is none.
+    template <class First, class... Rest>
+    [[nodiscard]] row_of<First, Rest...> one(call_site site = call_site::current()) const {
+        auto value = first<First, Rest...>(site);
+        if (!value) refuse(site, "it has no row");
+        return std::move(*value);
+    }
+
+    /// Throws unless the columns fit the row type.
+    template <class Row>
+    void check(const call_site& site) const {
+        static const std::vector<column_kind> kinds = kinds_of<Row>();
+        if (raw_) check_columns(kinds, site);
+    }
+
+    // The remaining functions read by column number, and check no types. Outside libpq/, the lint
+    // of layers allows them only for appends and pages.
+
+    /// Reads the columns from `column` on, and returns the number of the next one.
+    template <class T>
+    int read(T& value, int row, int column) const {
+        if constexpr (requires { value.has_value(); }) {
+            const int next = read(value.emplace(), row, column);
+            if (is_null(row, column)) value.reset();
+            return next;
+        } else if constexpr (std::is_constructible_v<std::string_view, T>) {
+            if (!is_null(row, column)) value = bytes(row, column);
+            return column + 1;
+        } else if constexpr (std::is_scalar_v<T>) {
+            if (!is_null(row, column)) value = static_cast<T>(integer(row, column));
+            return column + 1;
+        } else {
+            for_each_member(value, [&](auto& member) { column = this->read(member, row, column); });
+            return column;
+        }
+    }
+
+    [[nodiscard]] int columns() const noexcept;
+    [[nodiscard]] type_oid type(int column) const noexcept;
+    [[nodiscard]] bool is_null(int row, int column) const noexcept;
+    [[nodiscard]] std::string_view bytes(int row, int column) const noexcept;
+    [[nodiscard]] std::int64_t integer(int row, int column) const noexcept; // int2, int4 or int8.
+    [[nodiscard]] bool boolean(int row, int column) const noexcept;
 
 private:
     struct clear {
         void operator()(pg_result* raw) const noexcept;
     };
+
+    template <class Row, class Visit>
+    static void for_each_member(Row& row, const Visit& visit) {
+        if constexpr (std::is_aggregate_v<Row>)
+            boost::pfr::for_each_field(row, visit);
+        else
+            std::apply([&](auto&... members) { (visit(members), ...); }, row);
+    }
+
+    /// Appends the kinds of the columns of T.
+    template <class T>
+    static std::vector<column_kind> kinds_of(std::vector<column_kind> kinds = {}) {
+        if constexpr (requires(T value) { value.has_value(); }) {
+            return kinds_of<typename T::value_type>(std::move(kinds));
+        } else if constexpr (std::is_constructible_v<std::string_view, T>) {
+            kinds.push_back(column_kind::string);
+        } else if constexpr (std::is_scalar_v<T>) {
+            static_assert(std::is_integral_v<T> || std::is_enum_v<T>);
+            kinds.push_back(std::is_same_v<T, bool> ? column_kind::boolean : column_kind::integer);
+        } else {
+            T row{};
+            for_each_member(row, [&]<class Member>(Member&) {
+                kinds = kinds_of<Member>(std::move(kinds));
+            });
+        }
+        return kinds;
+    }
+
+    void check_columns(const std::vector<column_kind>& kinds, const call_site& site) const;
+    [[noreturn]] void refuse(const call_site& site, const std::string& problem) const;
 
     std::unique_ptr<pg_result, clear> raw_;
 };

@@ -17,8 +17,8 @@ query set_limits_query(int server_version, bool is_local) {
     if (server_version >= first_with_transaction_timeout)
         sql += ", set_config('transaction_timeout', '0', $1), set_config('transaction_timeout', "
                "$5, $1)";
-    query settings(std::move(sql));
-    settings.boolean(is_local).allow_prepare();
+    query settings(std::move(sql), is_local);
+    settings.allow_prepare();
     return settings;
 }
 
@@ -46,14 +46,14 @@ time_limits time_limits::until(deadline_t deadline) {
 query time_limits::to_query(int server_version) const {
     query settings = set_limits_query(server_version, is_local);
     for (const auto limit : {lock_wait, statement, idle, transaction})
-        settings.text(std::to_string(limit.count()));
+        settings.bind(std::to_string(limit.count()));
     return settings;
 }
 
 query time_limits::restore_defaults(int server_version) {
     query settings = set_limits_query(server_version, true);
     for (int limit = 0; limit < 4; ++limit)
-        settings.null(type_oid::text);
+        settings.bind(std::optional<std::string_view>());
     return settings;
 }
 

@@ -1,11 +1,10 @@
 #include "store/postgres/read/journal_table.hpp"
 
 #include "store/common/json_text.hpp"
-#include "store/postgres/queries.hpp"
-#include "store/postgres/read/event_table.hpp"
-#include "store/postgres/reader.hpp"
+#include "store/postgres/read/page_builder.hpp"
 #include "store/postgres/sql_files.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/stream_table.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -21,8 +20,6 @@ constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
 constexpr std::size_t journal_rows_max = 4096; // In one page.
 constexpr std::int64_t tail_bytes_max = 65536;
 
-constexpr const char* place_statement = "SELECT streamld.assign_positions($1, $2)";
-
 constexpr const char* unplaced_statement = R"(
 SELECT i.name, q.after
 FROM (
@@ -35,89 +32,43 @@ FROM (
 CROSS JOIN LATERAL (SELECT name FROM streamld.stream_identity WHERE id = q.id LIMIT 1) AS i
 WHERE starts_with(i.name, $1))";
 
-constexpr const char* unplaced_loss_statement = R"(
+std::string unplaced_loss_statement() {
+    return std::string(R"(
 SELECT coalesce(max(q.serial), 0)
 FROM streamld.journal_queue AS q
 CROSS JOIN unnest(q.stream_ids, q.afters) AS e (id, after)
 WHERE q.serial BETWEEN (SELECT streamld.first_queued()) AND $2
     AND starts_with(CASE q.kind
         WHEN 2 THEN (SELECT name FROM streamld.deleted_stream WHERE stream_id = e.id LIMIT 1)
-        ELSE (SELECT name FROM )" STREAMLD_STREAMS
-                                                R"( AS s WHERE s.id = e.id AND s.horizon > e.after)
+        ELSE (SELECT name FROM )") +
+           all_streams_sql + R"( AS s WHERE s.id = e.id AND s.horizon > e.after)
     END, $1))";
-
-/// The columns of read_journal.sql begin at `first`.
-journal_entry journal_entry_in(const result& rows, int row, int first) {
-    journal_entry entry;
-    entry.position = rows.integer(row, first);
-    entry.kind = static_cast<journal_kind>(rows.integer(row, first + 1));
-    entry.stream = rows.text(row, first + 2);
-    entry.epoch = rows.text(row, first + 3);
-    entry.after = rows.integer(row, first + 4);
-    entry.through = rows.integer(row, first + 5);
-    entry.is_abandoned = !rows.is_null(row, first + 6);
-    return entry;
-}
-
-/// Returns a page without entries, from the last three columns of the last row.
-journal_page journal_state_in(const result& rows) {
-    journal_page page;
-    page.head = rows.integer(rows.rows() - 1, rows.columns() - 3);
-    page.epoch = rows.text(rows.rows() - 1, rows.columns() - 2);
-    page.origins = rows.text(rows.rows() - 1, rows.columns() - 1);
-    return page;
-}
-
-journal_tail journal_tail_in(const result& rows, std::int64_t after) {
-    constexpr int entry_column = 18;
-    journal_tail tail{journal_state_in(rows)};
-    tail.page.scanned = std::max(tail.page.head, after);
-    for (int first = 0, end = 0; first < rows.rows(); first = end) {
-        journal_entry entry = journal_entry_in(rows, first, entry_column);
-        while (end < rows.rows() && rows.integer(end, entry_column) == entry.position)
-            ++end;
-        if (entry.stream.empty()) continue;
-        const bool has_events = !rows.is_null(first, bounds_columns);
-        if (has_events && end - first == entry.through - entry.after) {
-            event_page& page = tail.events[entry.position];
-            fill_bounds(page.bounds, rows, first, 0);
-            fill_events(page, rows, first, end);
-            page.scanned = entry.through;
-        }
-        tail.page.entries.push_back(std::move(entry));
-    }
-    return tail;
 }
 
 /// Returns no rows if the caller must use the general read, which also reports lasting faults.
 awaitable<result> try_follow(connection& db, query call, deadline_t deadline) {
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    pipeline.push_back(std::move(call));
-    pipeline.emplace_back(queries::commit);
+    std::vector<query> opening = pipeline_of(begin_sql);
     try {
-        std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
-        co_return std::move(results.at(1));
+        co_return co_await commit_with(db, std::move(opening), std::move(call), deadline);
     } catch (const postgres_fault& fault) {
         if (fault.ends_connection() || fault.may_have_committed()) throw;
     }
     co_return result();
 }
 
-array_builder valid_names(const std::vector<std::string>& names) {
-    array_builder array(type_oid::text);
-    for (const std::string& name : names)
-        if (is_plain_utf8(name)) array.add(std::string_view(name));
-    return array;
+std::vector<std::string> valid_names(std::vector<std::string> names) {
+    std::erase_if(names, [](const std::string& name) { return !is_plain_utf8(name); });
+    return names;
 }
 
 awaitable<journal_page> read_placed(connection& db, query select, deadline_t deadline) {
     const result rows = co_await ask(db, std::move(select), deadline);
-    const int last = rows.rows() - 1;
-    journal_page page = journal_state_in(rows);
-    for (int row = 0; row < last; ++row)
-        page.entries.push_back(journal_entry_in(rows, row, 0));
-    page.scanned = rows.integer(last, 0);
+    std::vector<journal_row> entries = rows.all<journal_row>();
+    journal_page page = entries.back().to_empty_page();
+    page.scanned = entries.back().position;
+    entries.pop_back();
+    for (const journal_row& entry : entries)
+        page.entries.push_back(entry.to_entry());
     co_return page;
 }
 
@@ -126,18 +77,15 @@ awaitable<journal_page>
 read_with_unplaced(connection& db, journal_request request, query select, deadline_t deadline) {
     std::vector<journal_entry> unplaced;
     if (request.wants_unplaced && is_plain_utf8(request.prefix)) {
-        query what(unplaced_statement);
-        what.text(request.prefix);
-        const result rows = co_await ask(db, std::move(what), deadline);
-        for (int row = 0; row < rows.rows(); ++row)
-            unplaced.push_back({.stream = rows.text(row, 0), .after = rows.integer(row, 1)});
+        const result rows = co_await ask(db, query(unplaced_statement, request.prefix), deadline);
+        for (auto& [stream, after] : rows.all<std::string, offset_t>())
+            unplaced.push_back({.stream = std::move(stream), .after = after});
     }
     std::int64_t unplaced_loss = 0;
     if (request.unplaced_loss_max > 0 && is_plain_utf8(request.prefix)) {
-        query what(unplaced_loss_statement);
-        what.text(request.prefix).integer(request.unplaced_loss_max);
-        const result row = co_await ask(db, std::move(what), deadline);
-        unplaced_loss = row.integer(0, 0);
+        query find_loss(unplaced_loss_statement(), request.prefix, request.unplaced_loss_max);
+        const result serial = co_await ask(db, std::move(find_loss), deadline);
+        unplaced_loss = serial.one<std::int64_t>();
     }
     journal_page page = co_await read_placed(db, std::move(select), deadline);
     page.unplaced_loss = unplaced_loss;
@@ -148,32 +96,39 @@ read_with_unplaced(connection& db, journal_request request, query select, deadli
 } // namespace
 
 awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
-    query call(place_statement);
-    call.integer(placed_rows_max).boolean(waits).allow_prepare();
-    const result rows = co_await write_durably(db, std::move(call), deadline);
-    const std::int64_t placed = rows.integer(0, 0);
+    query call("SELECT streamld.assign_positions($1, $2)", placed_rows_max, waits);
+    const result rows = co_await write_durably(db, std::move(call.allow_prepare()), deadline);
+    const auto placed = rows.one<std::int64_t>();
     if (placed < 0) co_return placing::hindered;
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;
 }
 
 query journal_reader::page_query(const journal_request& request, bool with_deletions) const {
     const bool is_current = restores_.has_current_functions();
-    query select(query_file("read/read_journal", is_current ? ":has_current_functions" : ""));
     // The server takes only UTF-8, and no name begins with a control character either.
-    select.integer(request.after).text(is_plain_utf8(request.prefix) ? request.prefix : "\n");
-    select.integer(as_limit(std::min(request.entries_max, journal_rows_max))).allow_prepare();
-    if (!is_current) return select;
-    select.array(valid_names(request.wanted_streams)).array(valid_names(request.wanted_prefixes));
-    select.boolean(with_deletions);
+    query select(
+        query_file("read/read_journal", is_current ? ":has_current_functions" : ""),
+        request.after,
+        is_plain_utf8(request.prefix) ? request.prefix : "\n",
+        std::min(request.entries_max, journal_rows_max)
+    );
+    if (is_current)
+        select.bind(
+            valid_names(request.wanted_streams),
+            valid_names(request.wanted_prefixes),
+            with_deletions
+        );
+    select.allow_prepare();
     return select;
 }
 
 awaitable<journal_page> journal_reader::read(
     caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline
 ) {
+    if (standby_ != nullptr) standby_->require_advancing_journal();
     // A step that is under way may have begun before the commit that the caller knows of.
     const std::uint64_t needed = steps_begun_ + 1;
-    while (step_done_ < needed) {
+    while (standby_ == nullptr && step_done_ < needed) {
         if (std::chrono::steady_clock::now() >= deadline)
             throw error(errc::busy, "the journal was not updated in time");
         if (is_placing_) {
@@ -183,7 +138,9 @@ awaitable<journal_page> journal_reader::read(
         }
     }
     auto work = [&](connection& db) {
-        return read_placed(db, page_query(request, with_deletions), deadline);
+        query select = page_query(request, with_deletions);
+        return standby_ != nullptr ? read_with_unplaced(db, request, std::move(select), deadline)
+                                   : read_placed(db, std::move(select), deadline);
     };
     auto page =
         co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);
@@ -194,11 +151,16 @@ awaitable<journal_page> journal_reader::read(
 awaitable<journal_tail>
 journal_reader::follow(caller_lane& lane, journal_request request, deadline_t deadline) {
     result rows;
-    if (restores_.has_current_functions() && request.prefix.empty() && request.entries_max > 0) {
-        query call("SELECT * FROM streamld.follow_journal($1, $2, $3)");
-        call.integer(request.after)
-            .integer(as_limit(std::min(request.entries_max, journal_rows_max)));
-        call.integer(tail_bytes_max).allow_prepare();
+    const bool can_follow = standby_ == nullptr && restores_.has_current_functions();
+    if (can_follow && request.prefix.empty() && request.entries_max > 0) {
+        const std::size_t limit = std::min(request.entries_max, journal_rows_max);
+        query call(
+            "SELECT * FROM streamld.follow_journal($1, $2, $3)",
+            request.after,
+            limit,
+            tail_bytes_max
+        );
+        call.allow_prepare();
         auto work = [&](connection& db) { return try_follow(db, call, deadline); };
         rows = co_await lane.run_on<result>(
             workload::journal, work, deadline, caller_lane::read_tries
@@ -212,18 +174,6 @@ journal_reader::follow(caller_lane& lane, journal_request request, deadline_t de
         restores_.observe_journal(tail.page.head);
     }
     co_return tail;
-}
-
-awaitable<journal_page> journal_reader::read_only(
-    caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline
-) {
-    auto work = [&](connection& db) {
-        return read_with_unplaced(db, request, page_query(request, with_deletions), deadline);
-    };
-    auto page =
-        co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);
-    restores_.observe_journal(page.head);
-    co_return page;
 }
 
 awaitable<void> journal_reader::take_step(caller_lane& lane, deadline_t deadline) {

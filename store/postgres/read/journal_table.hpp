@@ -4,6 +4,7 @@
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/watch/restore_detector.hpp"
+#include "store/postgres/watch/standby_monitor.hpp"
 
 #include <cstdint>
 
@@ -22,15 +23,12 @@ boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadli
 /// step, and hold no connection while they wait.
 class journal_reader {
 public:
-    journal_reader(engine_loop& loop, restore_detector& restores)
-        : restores_(restores), step_ended_(loop.executor()) {}
+    /// Only a read-only engine passes `standby`. It relies on other engines to assign positions.
+    journal_reader(engine_loop& loop, restore_detector& restores, const standby_monitor* standby)
+        : restores_(restores), standby_(standby), step_ended_(loop.executor()) {}
 
     boost::asio::awaitable<journal_page>
     read(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
-
-    /// The same for a read-only engine, which relies on other engines to assign positions.
-    boost::asio::awaitable<journal_page>
-    read_only(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
 
     /// As read(), in one call if the reader is near the journal's end.
     boost::asio::awaitable<journal_tail>
@@ -41,6 +39,7 @@ private:
     boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
 
     restore_detector& restores_;
+    const standby_monitor* standby_;
     std::uint64_t steps_begun_ = 0;
     std::uint64_t step_done_ = 0; // The newest one that left nothing.
     bool is_placing_ = false;

@@ -1,4 +1,4 @@
--- Returns a retention_state (store/retention_store.hpp) for each stream that exists.
+-- Returns an inspected_row (inspection.cpp) for each stream that exists.
 PREPARE inspect_streams (text[], bigint[], bigint[], bigint[], boolean[], boolean[], boolean[], boolean[], text, text) AS
 SELECT u.place - 1, CASE WHEN u.cutoff IS NOT NULL THEN coalesce(next.sequence - 1, s.head) END, next.moment,
     (SELECT min(saved) FROM streamld.consumer WHERE u.has_guard AND stream_id = s.id),
@@ -7,7 +7,7 @@ SELECT u.place - 1, CASE WHEN u.cutoff IS NOT NULL THEN coalesce(next.sequence -
     tombstone.sequence, tombstone.moment,
     (SELECT value FROM streamld.attribute WHERE u.expires AND stream_id = s.id AND name = $9),
     (SELECT true FROM streamld.meta WHERE key = $10 || u.name),
-    r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
+    r.name, r.is_prefix, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
     r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after,
     s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
     s.created_at, s.last_event_at

@@ -1,11 +1,11 @@
 #include "store/postgres/retention/retention_batch.hpp"
 
-#include "store/postgres/libpq/column_arrays.hpp"
+#include "store/common/refusals.hpp"
 #include "store/postgres/libpq/index_plans.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/retention/expiry_table.hpp"
 #include "store/postgres/sql_files.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/stream_table.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -85,10 +85,19 @@ std::optional<offset_t> trimmed_through(const retention_action& action) {
     return action.trim ? std::optional(action.trim->through) : std::nullopt;
 }
 
-column_arrays action_columns(const std::vector<retention_action>& actions) {
-    constexpr auto number = type_oid::int8;
-    constexpr auto flag = type_oid::boolean;
-    column_arrays rows{type_oid::text, number, number, flag, flag, number, number, flag, flag};
+/// The arguments of retention_sql::with_actions.
+auto action_columns(const std::vector<retention_action>& actions) {
+    column_arrays<
+        std::string_view,
+        offset_t,
+        offset_t,
+        bool,
+        bool,
+        std::int64_t,
+        std::int64_t,
+        bool,
+        bool>
+        rows;
     for (const retention_action& action : actions) {
         const auto& trim = action.trim;
         rows.add_row(
@@ -107,7 +116,7 @@ column_arrays action_columns(const std::vector<retention_action>& actions) {
 }
 
 /// A transaction, and the indexes of the statements that return rows. An omitted statement has the
-/// index of BEGIN, which returns none.
+/// index 0.
 struct batch_pipeline {
     std::vector<query> statements;
     std::size_t skipped = 0;
@@ -122,15 +131,14 @@ begin_batch(const std::vector<retention_action>& actions, lock_policy locks, dea
     auto statements =
         begin_write(waits ? deadline : std::chrono::steady_clock::now() + batch_lock_timeout);
     statements.push_back(index_plans_query());
-    column_arrays streams{type_oid::text, type_oid::text};
+    column_arrays<std::string_view, std::string_view> streams;
     for (const retention_action& action : actions) {
         const stream_info& stream = action.expected;
         streams.add_row(stream.stream, stream.bounds.epoch);
-        if (waits)
-            statements.emplace_back("SELECT FROM streamld.lock_stream($1)").text(stream.stream);
+        if (waits) statements.emplace_back("SELECT FROM streamld.lock_stream($1)", stream.stream);
     }
     const auto skipped = statements.size();
-    statements.push_back(streams.to_query(query_file("retention/lock_streams")));
+    statements.emplace_back(query_file("retention/lock_streams"), streams);
     return {std::move(statements), skipped};
 }
 
@@ -141,7 +149,7 @@ void add_changes(
 ) {
     const auto columns = action_columns(actions);
     const auto add = [&](const std::string& sql) {
-        pipeline.statements.push_back(columns.to_query(retention_sql::with_actions + sql));
+        pipeline.statements.emplace_back(retention_sql::with_actions + sql, columns);
         return pipeline.statements.size() - 1;
     };
     const auto has_any = [&](auto member) {
@@ -151,14 +159,14 @@ void add_changes(
     };
     if (has_any(&retention_action::occupied_at)) {
         add(retention_sql::occupy);
-        pipeline.statements.back().text(occupied_attribute);
+        pipeline.statements.back().bind(occupied_attribute);
     }
     if (has_any(&retention_action::closes)) {
         add(std::string(retention_sql::with_silent) + retention_sql::set_close_reason);
         pipeline.closed = add(std::string(retention_sql::with_silent) + retention_sql::close);
     }
     if (has_any(&retention_action::trim)) {
-        column_arrays trims{type_oid::int8, type_oid::boolean};
+        column_arrays<offset_t, bool> trims;
         for (const retention_action& action : actions)
             trims.add_row(trimmed_through(action), action.trim && action.trim->keep_latest);
         pipeline.statements.push_back(superseded_expiries_query(trims));
@@ -168,73 +176,122 @@ void add_changes(
     if (has_any(&retention_action::deletes)) pipeline.deleted = add(retention_sql::remove);
 }
 
-applied_batch collect_results(
+/// Converts the results of a committed batch, and reports its changes.
+std::vector<retention_result> report_batch(
+    const commit_hooks& hooks,
     const batch_pipeline& pipeline,
-    const std::vector<result>& results,
+    std::vector<result> rows,
     const std::vector<retention_action>& actions
 ) {
-    applied_batch batch;
-    batch.results.resize(actions.size());
-    const auto for_each_row = [&](std::size_t statement, const auto& use) {
-        const result& rows = results.at(statement);
-        for (int row = 0; row < rows.rows(); ++row)
-            use(static_cast<std::size_t>(rows.integer(row, 0)), rows, row);
-    };
-    for_each_row(pipeline.skipped, [&](std::size_t i, const result&, int) {
-        batch.results[i].is_skipped = true;
-    });
-    for_each_row(pipeline.closed, [&](std::size_t i, const result&, int) {
-        batch.results[i].is_closed = true;
-        const stream_info& stream = actions[i].expected;
-        batch.closed.push_back({stream.stream, stream.bounds.head, true});
-    });
-    for_each_row(pipeline.trimmed, [&](std::size_t i, const result& rows, int row) {
-        batch.results[i].removed_events = rows.integer(row, 1);
-        batch.results[i].horizon = rows.integer(row, 2);
-    });
-    for_each_row(pipeline.deleted, [&](std::size_t i, const result& rows, int row) {
-        batch.results[i].removed_events = rows.integer(row, 1);
-        batch.results[i].is_deleted = true;
-        batch.deleted.push_back({rows.integer(row, 2), actions[i].expected});
-    });
-    return batch;
+    rows.front() = result(); // For the omitted statements.
+    std::vector<retention_result> results(actions.size());
+    for (const std::size_t i : rows.at(pipeline.skipped).all<std::size_t>())
+        results.at(i).is_skipped = true;
+    ended_streams closed;
+    for (const std::size_t i : rows.at(pipeline.closed).all<std::size_t>()) {
+        results.at(i).is_closed = true;
+        closed.push_back({actions[i].expected.stream, actions[i].expected.bounds.head, true});
+    }
+    if (!closed.empty()) hooks.committed({}, std::move(closed));
+    using removal_row = std::tuple<std::size_t, std::int64_t, std::int64_t>;
+    for (const auto& [i, removed, horizon] : rows.at(pipeline.trimmed).all<removal_row>()) {
+        results.at(i).removed_events = removed;
+        results[i].horizon = horizon;
+        if (removed > 0) hooks.trimmed(removed);
+    }
+    for (const auto& [i, removed, id] : rows.at(pipeline.deleted).all<removal_row>()) {
+        results.at(i).removed_events = removed;
+        results[i].is_deleted = true;
+        hooks.deleted({id, actions[i].expected});
+    }
+    return results;
 }
 
 } // namespace
 
-awaitable<applied_batch> apply_retention(
+awaitable<trim_outcome>
+trim_stream(connection& db, const commit_hooks& hooks, trim_request request, deadline_t deadline) {
+    enum class outcome { trimmed, unknown_stream, consumers_behind, precondition };
+    constexpr const char* select_consumers_behind = R"(
+        SELECT c.name, c.saved
+        FROM streamld.stream AS s
+        JOIN streamld.consumer AS c ON c.stream_id = s.id
+        WHERE s.name = $1 AND c.saved < greatest(s.horizon, least($2, s.head))
+        ORDER BY c.name)";
+    std::vector<query> pipeline = begin_write(deadline);
+    if (!request.dry_run) {
+        column_arrays<offset_t, bool> single;
+        single.add_row(request.through, request.keep_latest);
+        pipeline.push_back(index_plans_query());
+        pipeline.emplace_back(
+            "SELECT set_config('streamld.locked_ids', ARRAY[id]::text, true) FROM "
+            "streamld.lock_stream($1)",
+            request.stream
+        );
+        pipeline.push_back(superseded_expiries_query(single));
+    }
+    const std::size_t trim_index = pipeline.size();
+    pipeline.emplace_back(
+        select_stream_from(
+            ", s.status, s.removed", "streamld.trim_stream($1, $2, $3, $4, $5, $6, $7)"
+        ),
+        request.stream,
+        request.through,
+        request.dry_run,
+        request.guard_consumers,
+        request.expected_head,
+        request.keep_latest,
+        request.tombstone_age
+    );
+    pipeline.emplace_back(select_consumers_behind, request.stream, request.through);
+    pipeline.emplace_back("COMMIT");
+    const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
+    const auto [row, status, removed] =
+        results.at(trim_index).one<stream_row, outcome, std::int64_t>();
+    if (status == outcome::unknown_stream) throw unknown_stream();
+    if (status == outcome::precondition) throw another_head(row.bounds.head);
+    if (status == outcome::consumers_behind) throw consumers_behind(row.bounds.head);
+    if (!request.dry_run && removed > 0) hooks.trimmed(removed);
+    trim_outcome trimmed{
+        removed, row.to_info(request.stream), results.at(trim_index + 1).all<consumer_offset>()};
+    co_return trimmed;
+}
+
+awaitable<std::vector<retention_result>> apply_retention(
     connection& db,
+    const commit_hooks& hooks,
     std::vector<retention_action> actions,
     lock_policy locks,
-    bool has_current_functions,
     deadline_t deadline
 ) {
     batch_pipeline pipeline = begin_batch(actions, locks, deadline);
-    add_changes(pipeline, actions, has_current_functions);
-    pipeline.statements.emplace_back(queries::commit);
+    add_changes(pipeline, actions, hooks.has_current_functions());
+    pipeline.statements.emplace_back("COMMIT");
     for (query& statement : pipeline.statements)
         statement.allow_prepare();
-    const auto results = co_await db.exchange(std::move(pipeline.statements), deadline);
-    co_return collect_results(pipeline, results, actions);
+    auto rows = co_await db.exchange(std::move(pipeline.statements), deadline);
+    co_return report_batch(hooks, pipeline, std::move(rows), actions);
 }
 
 query protect_stream_query(const std::string& stream) {
-    query insert(retention_sql::protect);
-    insert.text(protected_stream_prefix + stream);
-    return insert;
+    return query(retention_sql::protect, protected_stream_prefix + stream);
 }
 
-awaitable<bool> claim_retention_lease(connection& db, leader_claim claim, deadline_t deadline) {
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    query& upsert = pipeline.emplace_back(query_file("retention/claim_lease"));
-    upsert.text("retention_leader:" + claim.group)
-        .text(claim.owner)
-        .integer(claim.duration.count())
-        .allow_prepare();
-    pipeline.emplace_back(queries::commit);
-    const auto results = co_await db.exchange(std::move(pipeline), deadline);
-    co_return results.at(1).affected() > 0;
+awaitable<bool> claim_retention_lease(
+    connection& db, const commit_hooks& hooks, leader_claim claim, deadline_t deadline
+) {
+    query upsert(
+        query_file("retention/claim_lease"),
+        "retention_leader:" + claim.group,
+        claim.owner,
+        claim.duration.count()
+    );
+    upsert.allow_prepare();
+    const result claimed =
+        co_await commit_with(db, pipeline_of(begin_sql), std::move(upsert), deadline);
+    // The leader must learn of all commits soon, even with a long poll interval.
+    if (claimed.affected() > 0) hooks.request_poll();
+    co_return claimed.affected() > 0;
 }
 
 } // namespace streamld::store::postgres

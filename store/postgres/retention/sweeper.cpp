@@ -1,7 +1,7 @@
 #include "store/postgres/retention/sweeper.hpp"
 
 #include "store/postgres/read/journal_table.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -83,13 +83,18 @@ boost::asio::awaitable<bool> sweeper::take_step() {
         next_task_.reset();
         next_full_round_ = clock::now() + sweep_interval;
     }
-    query sweep("SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)");
     const auto budget = std::clamp(backlog_ / 16, step_budget, step_budget_max);
-    sweep.integer_or_null(next_task_).integer(budget).allow_prepare();
-    const result swept = co_await write_locally(*db, std::move(sweep), until);
-    if (!swept.is_null(0, 0)) next_task_ = swept.integer(0, 0) + 1;
-    if (swept.boolean(0, 1) && !unfinished_task_) unfinished_task_ = swept.integer(0, 0);
-    is_round_over_ = swept.boolean(0, 2);
+    query sweep(
+        "SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)",
+        next_task_,
+        budget
+    );
+    const result swept = co_await write_locally(*db, std::move(sweep.allow_prepare()), until);
+    const auto [last_task, is_unfinished, is_at_end] =
+        swept.one<std::optional<std::int64_t>, bool, bool>();
+    if (last_task) next_task_ = *last_task + 1;
+    if (is_unfinished && !unfinished_task_) unfinished_task_ = last_task.value_or(0);
+    is_round_over_ = is_at_end;
     if (!is_round_over_) backlog_ = std::max<std::int64_t>(backlog_ - budget, 0);
     const bool has_tasks = !is_round_over_ || unfinished_task_.has_value() || has_new_task_;
     if (is_round_over_ && unfinished_task_) next_task_ = std::exchange(unfinished_task_, {});

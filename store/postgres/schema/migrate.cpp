@@ -61,7 +61,7 @@ std::string replace_every(std::string text, const std::string& from, const std::
 
 /// Behind a pooler, this differs from the process ID that the client was given when it connected.
 std::int64_t read_backend_pid(blocking_connection& db) {
-    return db.ask("SELECT pg_backend_pid()").integer(0, 0);
+    return db.ask("SELECT pg_backend_pid()").one<std::int64_t>();
 }
 
 error migration_required(const blocking_connection& db, const std::string& reason) {
@@ -80,7 +80,7 @@ void require_no_other_gateway(blocking_connection& db) {
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(2);
     for (;;) {
         db.run_script("SELECT pg_stat_clear_snapshot()");
-        const std::string session = db.ask(find_possible_gateway).first_text();
+        const std::string session = db.ask(find_possible_gateway).first<std::string>().value_or("");
         if (session.empty()) return;
         if (std::chrono::steady_clock::now() >= until)
             throw migration_required(db, ", and another gateway may be using it (" + session + ")");
@@ -93,11 +93,11 @@ void require_free_space(blocking_connection& db) {
     std::string process;
     std::ifstream("/proc/" + std::to_string(read_backend_pid(db)) + "/comm") >> process;
     if (process != "postgres" && process != "postmaster") return;
-    const std::string directory = db.ask(find_table_directory).first_text();
+    const std::string directory = db.ask(find_table_directory).first<std::string>().value_or("");
     std::error_code failure;
     const auto available = std::filesystem::space(directory, failure).available;
     if (failure) return;
-    const auto needed = static_cast<std::uint64_t>(db.ask(estimate_migration_bytes).integer(0, 0));
+    const auto needed = db.ask(estimate_migration_bytes).one<std::uint64_t>();
     if (available < needed)
         throw db.refusal(
             errc::full,
@@ -110,7 +110,7 @@ void require_free_space(blocking_connection& db) {
 void run_migration(blocking_connection& db, const job_watch& watch, bool must_be_unused) {
     if (is_read_only_session(db))
         throw migration_required(db, ", and the server is read-only at the moment");
-    if (!db.ask(owns_tables).boolean(0, 0))
+    if (!db.ask(owns_tables).one<bool>())
         throw migration_required(db, ", and the role " + db.user() + " may not change the schema");
 
     job_progress progress;
@@ -152,7 +152,9 @@ schema_state schema_state_of(const std::string& url) {
     schema_state state{.version = read_format(db)};
     if (state.version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
     const std::string count =
-        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'additions'").first_text();
+        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'additions'")
+            .first<std::string>()
+            .value_or("");
     std::from_chars(count.data(), count.data() + count.size(), state.additions);
     state.lacks_update = lacks_update(db);
     return state;

@@ -3,12 +3,10 @@
 #include "store/common/secret.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/common/trouble.hpp"
-#include "store/postgres/capture/state.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/schema/migrate.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <charconv>
 #include <thread>
@@ -36,6 +34,12 @@ END
 $$;
 )";
 
+const char* const select_revision_sql = R"(
+SELECT coalesce((
+    SELECT substring(description, '^revision ([0-9]+)$')::int
+    FROM pg_description
+    WHERE objoid = 'streamld.meta'::regclass AND classoid = 'pg_class'::regclass AND objsubid = 0), 0))";
+
 namespace {
 
 constexpr int oldest_server = 130000;
@@ -54,7 +58,7 @@ constexpr const char* creation_advice = "; as the database owner, run: streamld 
 void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
     trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
     while (std::chrono::steady_clock::now() < until && read_format(db) != current_format &&
-           db.ask("SELECT pg_is_in_recovery()").boolean(0, 0)) {
+           db.ask("SELECT pg_is_in_recovery()").one<bool>()) {
         const error reason = db.refusal(
             errc::unavailable,
             "this standby has no streamld schema in the current format and has not been promoted "
@@ -74,7 +78,7 @@ void require_privilege_to_create(blocking_connection& db) {
         );
     const result may_create = db.ask("SELECT has_database_privilege(current_database(), 'CREATE') "
                                      "OR to_regnamespace('streamld') IS NOT NULL");
-    if (!may_create.boolean(0, 0))
+    if (!may_create.one<bool>())
         throw db.refusal(
             errc::foreign,
             missing + "the role " + db.user() + " may not create it" + creation_advice
@@ -87,24 +91,34 @@ void create_schema(blocking_connection& db) {
         db.run_script(begin_schema_change);
         // Another gateway may have been faster.
         if (read_format(db) == 0) db.run_script(sql_file("create.sql"));
-        db.run_script(queries::commit);
+        db.run_script("COMMIT");
     } catch (const error& fault) {
         if (fault.which() != errc::foreign) throw;
         throw error(errc::foreign, fault.detail() + creation_advice);
     }
 }
 
+std::string read_secret(blocking_connection& db) {
+    return db.ask("SELECT value FROM streamld.meta WHERE key = 'secret'")
+        .first<std::string>()
+        .value_or("");
+}
+
 /// Must be the session's last use, because a failure leaves its transaction aborted.
 std::string read_or_create_secret(blocking_connection& db) {
-    std::string known = db.ask(queries::find_secret).first_text();
+    std::string known = read_secret(db);
     if (!known.empty()) return known;
     try {
         // This does not wait for a lock or a standby, because the next start tries again.
-        db.ask(queries::begin);
+        db.ask(begin_sql);
         db.run_script("SET LOCAL lock_timeout = '1s'; SET LOCAL synchronous_commit = local");
-        db.ask(queries::save_secret, {new_secret()});
-        db.run_script(queries::commit);
-        return db.ask(queries::find_secret).first_text(); // Another gateway may have been faster.
+        db.ask(
+            "INSERT INTO streamld.meta (key, value) VALUES ('secret', $1) ON CONFLICT (key) DO "
+            "NOTHING",
+            new_secret()
+        );
+        db.run_script("COMMIT");
+        return read_secret(db); // Another gateway may have been faster.
     } catch (const error&) {
         return {};
     }
@@ -126,23 +140,6 @@ void await_schema(blocking_connection& db, deadline_t until, store_observer& obs
     waiting.clear();
 }
 
-/// Without this, the first readers of a gateway would take a stale stream for a current one.
-void report_captures(blocking_connection& db, store_observer& observer) {
-    const capture_generation generation = capture_generation_of(db.ask(find_capture_generation));
-    if (generation == capture_generation::none) return;
-    try {
-        std::vector<query> pipeline =
-            begin_write(std::chrono::steady_clock::now() + std::chrono::seconds(1));
-        pipeline.emplace_back(capture_queries_for(generation).status);
-        pipeline.emplace_back(queries::commit);
-        observer.captures_inspected(
-            parse_capture_status(db.ask(std::move(pipeline)).at(2), generation)
-        );
-    } catch (const error&) {
-        // A locked table must not prevent the start. The capture's relay tries again.
-    }
-}
-
 } // namespace
 
 blocking_connection
@@ -150,7 +147,7 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
     blocking_connection db(where.with("application_name", "streamld setup"), timeout, observer);
     if (db.raw().server_version() < oldest_server)
         throw db.refusal(errc::foreign, "streamld requires Postgres 13 or later");
-    const std::string encoding = db.ask("SHOW server_encoding").text(0, 0);
+    const std::string encoding = db.ask("SHOW server_encoding").one<std::string>();
     if (encoding != "UTF8")
         throw db.refusal(
             errc::foreign,
@@ -160,13 +157,15 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
 }
 
 bool is_read_only_session(blocking_connection& db) {
-    return db.ask("SELECT current_setting('transaction_read_only')::boolean").boolean(0, 0);
+    return db.ask("SELECT current_setting('transaction_read_only')::boolean").one<bool>();
 }
 
 int read_format(blocking_connection& db) {
-    if (db.ask(count_meta_tables).integer(0, 0) == 0) return 0;
+    if (db.ask(count_meta_tables).one<std::int64_t>() == 0) return 0;
     const std::string text =
-        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'").first_text();
+        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'")
+            .first<std::string>()
+            .value_or("");
     int version = 0;
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), version);
     if (fault != std::errc() || end != text.data() + text.size() || version < 1)
@@ -193,7 +192,7 @@ int current_revision() {
 }
 
 int read_revision(blocking_connection& db) {
-    return static_cast<int>(db.ask(queries::find_revision).integer(0, 0));
+    return db.ask(select_revision_sql).one<int>();
 }
 
 bool is_schema_only(blocking_connection& db) {
@@ -208,25 +207,29 @@ bool is_schema_only(blocking_connection& db) {
 void complete_schema_only(blocking_connection& db) {
     db.run_script(begin_schema_change);
     if (is_schema_only(db)) db.run_script(sql_file("initial_rows.sql"));
-    db.run_script(queries::commit);
+    db.run_script("COMMIT");
 }
 
-std::string
-prepare_database(const dsn& where, const open_options& options, store_observer& observer) {
+std::string prepare_database(
+    const dsn& where,
+    const open_options& options,
+    store_observer& observer,
+    const std::function<void(blocking_connection&)>& inspect
+) {
     const auto until = std::chrono::steady_clock::now() + options.postgres.start_patience;
     auto db = open_setup_session(where, options.postgres.start_patience, observer);
     if (options.postgres.is_read_only) {
         await_schema(db, until, observer);
         db.run_script("SELECT streamld.first_queued()"); // Fails if the role lacks privileges.
-        if (!db.ask("SELECT pg_has_role('pg_read_all_stats', 'USAGE')").boolean(0, 0))
+        if (!db.ask("SELECT pg_has_role('pg_read_all_stats', 'USAGE')").one<bool>())
             observer.warning(
                 "the database role lacks pg_read_all_stats, so a standby that cannot follow its "
                 "primary after a failover appears to be up to date; grant it on the primary"
             );
-        report_captures(db, observer);
-        return db.ask(queries::find_secret).first_text();
+        inspect(db);
+        return read_secret(db);
     }
-    if (db.ask("SELECT pg_is_in_recovery()").boolean(0, 0))
+    if (db.ask("SELECT pg_is_in_recovery()").one<bool>())
         observer.warning("the database is a standby, so this gateway is not ready until it is "
                          "promoted; to run a read replica, add --read-only");
     await_promotion(db, until, observer);
@@ -234,7 +237,7 @@ prepare_database(const dsn& where, const open_options& options, store_observer& 
     if (read_format(db) < current_format) migrate_if_unused(db, options);
     if (options.may_migrate) update_if_permitted(db, observer);
     repair_sequences(db);
-    report_captures(db, observer);
+    inspect(db);
     return read_or_create_secret(db);
 }
 

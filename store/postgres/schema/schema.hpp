@@ -15,6 +15,9 @@ inline constexpr int current_format = 2;
 /// Begins a transaction that holds the lock for schema changes, without the role's time limits.
 extern const char* const begin_schema_change;
 
+/// Returns the revision of the store's functions, or 0.
+extern const char* const select_revision_sql;
+
 /// Connects with an application name that other processes do not take for a running gateway.
 [[nodiscard]] blocking_connection
 open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_observer& observer);
@@ -35,9 +38,14 @@ void complete_schema_only(blocking_connection& db);
 
 /// Waits for the server, creates a missing schema, and migrates an older one if `options` allow it.
 /// Returns the store's secret, or nothing if there is none and it cannot be saved. Throws
-/// store::error with a detail for the operator.
-std::string
-prepare_database(const dsn& where, const open_options& options, store_observer& observer);
+/// store::error with a detail for the operator. `inspect` can use the session once the schema is
+/// ready.
+std::string prepare_database(
+    const dsn& where,
+    const open_options& options,
+    store_observer& observer,
+    const std::function<void(blocking_connection&)>& inspect = [](blocking_connection&) {}
+);
 
 /// Throws unless the database has a store, in any format, or this role can create one.
 void require_openable(const dsn& where, std::chrono::milliseconds patience);

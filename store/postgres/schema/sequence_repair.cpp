@@ -1,10 +1,8 @@
 #include "store/postgres/schema/sequence_repair.hpp"
 
-#include "store/postgres/queries.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace streamld::store::postgres {
 
@@ -71,36 +69,32 @@ $$)";
 }
 
 bool needs_repair(const result& diagnosis) {
-    if (diagnosis.rows() > 0 && !diagnosis.boolean(0, 0))
+    const auto may_repair = diagnosis.first<bool>();
+    if (may_repair == false)
         throw error(
             errc::foreign,
             "the sequences in the streamld schema are lower than the values in its tables, as "
             "after logical replication, so pattern subscriptions would miss events. Run `streamld "
             "migrate` as the owner of the schema"
         );
-    return diagnosis.rows() > 0;
+    return may_repair.has_value();
 }
 
 } // namespace
 
 boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until) {
-    query diagnose(diagnosis_query());
-    const result found = co_await ask(db, std::move(diagnose), until);
+    const result found = co_await ask(db, query(diagnosis_query()), until);
     if (!needs_repair(found)) co_return;
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(repair_statement());
-    pipeline.emplace_back(queries::commit);
-    co_await db.exchange(std::move(pipeline), until);
+    co_await commit_with(db, pipeline_of(begin_sql), query(repair_statement()), until);
 }
 
 void repair_sequences(blocking_connection& db) {
     constexpr const char* can_diagnose =
         "SELECT NOT pg_is_in_recovery() AND has_table_privilege('streamld.journal_head', 'SELECT')";
-    if (!db.ask(can_diagnose).boolean(0, 0) || !needs_repair(db.ask(diagnosis_query()))) return;
-    db.ask(queries::begin);
+    if (!db.ask(can_diagnose).one<bool>() || !needs_repair(db.ask(diagnosis_query()))) return;
+    db.ask(begin_sql);
     db.run_script(repair_statement());
-    db.run_script(queries::commit);
+    db.run_script("COMMIT");
 }
 
 } // namespace streamld::store::postgres

@@ -1,10 +1,8 @@
 #include "store/postgres/watch/notification_relay.hpp"
 
-#include "store/postgres/queries.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
-#include <string>
-#include <vector>
 
 namespace streamld::store::postgres {
 
@@ -74,12 +72,9 @@ boost::asio::awaitable<void> notification_relay::run() {
 boost::asio::awaitable<bool> notification_relay::relay_if_contended() {
     const auto deadline = clock::now() + relay_call_timeout;
     const lease db = co_await pool_.acquire(workload::watch, deadline);
-    std::vector<query> statements;
-    statements.emplace_back(queries::begin);
-    statements.emplace_back(lock_if_contended);
-    statements.emplace_back(limit_relay_time);
+    auto statements = pipeline_of(begin_sql, lock_if_contended, limit_relay_time);
     const auto results = co_await db->exchange(std::move(statements), deadline);
-    const bool has_lock = results.at(1).boolean(0, 0);
+    const bool has_lock = results.at(1).one<bool>();
     bool has_stalled = false;
     for (int slice = 0; has_lock && slice < relay_slices && !has_stalled && !is_closing_; ++slice) {
         has_polled_ = false;
@@ -89,8 +84,7 @@ boost::asio::awaitable<bool> notification_relay::relay_if_contended() {
         // On a full server, for example, the polls can be waiting for this very connection.
         has_stalled = !has_polled_;
     }
-    query commit(queries::commit);
-    co_await ask(*db, std::move(commit), clock::now() + relay_call_timeout);
+    co_await ask(*db, query("COMMIT"), clock::now() + relay_call_timeout);
     if (has_stalled) throw error(errc::busy, "the polls of the relay have stalled");
     co_return has_lock;
 }

@@ -1,7 +1,5 @@
 #include "store/postgres/watch/notifier.hpp"
 
-#include "store/postgres/queries.hpp"
-
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -53,6 +51,13 @@ hint read_hint(const std::string& payload) {
     }
     read.is_look = read.is_look || read.streams.empty();
     return read;
+}
+
+// A hint needs no standby to confirm it.
+query notify_query(const std::string& payload) {
+    return query(
+        "SELECT set_config('synchronous_commit', 'local', true), pg_notify('streamld', $1)", payload
+    );
 }
 
 notifier::notifier(engine_loop& loop, pool& connections)
@@ -134,7 +139,7 @@ boost::asio::awaitable<void> notifier::serve() {
             lease db = co_await pool_.acquire(workload::watch, until);
             std::vector<query> tell;
             for (const std::string& payload : take_payloads())
-                tell.emplace_back(queries::notify).text(payload).allow_prepare();
+                tell.emplace_back(notify_query(payload)).allow_prepare();
             co_await db->exchange(std::move(tell), until);
         } catch (const error&) {
             heads_.clear();

@@ -4,7 +4,7 @@
 // when it commits. A hint only: what cannot be told is forgotten, and the others' polls find it.
 // The engine's loop.
 
-#include "store/postgres/append/group_commit.hpp"
+#include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 
@@ -25,6 +25,8 @@ struct hint {
 
 /// Never throws: what it does not understand is "look yourself".
 [[nodiscard]] hint read_hint(const std::string& payload);
+
+[[nodiscard]] query notify_query(const std::string& payload);
 
 class notifier {
 public:

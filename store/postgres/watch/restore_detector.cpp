@@ -1,11 +1,10 @@
 #include "store/postgres/watch/restore_detector.hpp"
 
 #include "store/postgres/epochs.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/schema/schema.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
-#include "store/postgres/writes.hpp"
+#include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -44,10 +43,8 @@ bool is_other_timeline_of_same_cluster(std::string_view recorded, std::string_vi
 /// A database that refuses the write, as on a full disk, stays readable, and the next check tries
 /// again.
 awaitable<void> record_timeline(connection& db, std::string timeline, deadline_t until) {
-    query upsert(upsert_timeline);
-    upsert.text(timeline);
     try {
-        co_await write_locally(db, std::move(upsert), until);
+        co_await write_locally(db, query(upsert_timeline, timeline), until);
     } catch (const postgres_fault&) {
         if (db.is_broken()) throw;
     }
@@ -128,37 +125,26 @@ awaitable<restore_detector::database_state>
 restore_detector::read_state(connection& db, deadline_t until) {
     // A separate statement, because the next one fails on some stores in format 1.
     query select_version(
-        std::string("SELECT value, (") + queries::find_revision +
+        std::string("SELECT value, (") + select_revision_sql +
         ") FROM streamld.meta WHERE key = 'schema_version'"
     );
     select_version.allow_prepare();
     const result version = co_await ask(db, std::move(select_version), until);
-    has_current_functions_ = version.rows() > 0 && version.integer(0, 1) >= current_revision();
-    if (version.rows() > 0 && version.text(0, 0) != std::to_string(current_format))
+    const auto versions = version.first<std::string, int>();
+    has_current_functions_ = versions && std::get<int>(*versions) >= current_revision();
+    if (versions && std::get<std::string>(*versions) != std::to_string(current_format))
         throw error(
             errc::foreign,
-            "the store now has format " + version.text(0, 0) +
+            "the store now has format " + std::get<std::string>(*versions) +
                 "; if you have restored an older dump, run `streamld migrate`"
         );
 
     query select(query_file("watch/database_state"));
     select.allow_prepare();
-    database_state state;
-    state.requested_at = std::chrono::steady_clock::now();
+    const auto requested_at = std::chrono::steady_clock::now();
     const result row = co_await ask(db, std::move(select), until);
-    state.instance = row.text(0, 0);
-    state.table_id = row.text(0, 1);
-    state.renewal = row.text(0, 2);
-    state.journal_epoch = row.text(0, 3);
-    state.recorded_timeline = row.text(0, 4);
-    state.is_standby = row.boolean(0, 5);
-    state.is_complete = row.boolean(0, 6);
-    state.has_streams = row.boolean(0, 7);
-    state.is_writable = row.boolean(0, 8);
-    state.is_synchronous = row.boolean(0, 9);
-    state.server_time_ms = row.integer(0, 10);
-    state.journal_head = row.integer(0, 11);
-    if (!row.is_null(0, 12)) state.replayed_time_ms = row.integer(0, 12);
+    database_state state{row.one<state_row>()};
+    state.requested_at = requested_at;
     if (known_) state.timeline = known_->timeline;
     if (known_ && known_->instance == state.instance) state.clock_lag_ms = known_->clock_lag_ms;
     state.clock_lag_ms =
@@ -167,10 +153,9 @@ restore_detector::read_state(connection& db, deadline_t until) {
 }
 
 awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_t until) {
-    query select(select_timeline);
     try {
-        const result row = co_await ask(db, std::move(select), until);
-        co_return row.text(0, 0);
+        const result row = co_await ask(db, query(select_timeline), until);
+        co_return row.one<std::string>();
     } catch (const postgres_fault& fault) {
         const bool is_transient = fault.ends_connection() || fault.sqlstate().starts_with("57");
         if (is_transient) throw;
@@ -210,14 +195,6 @@ awaitable<bool> restore_detector::lacks_observed_events(
     head_map observed = recent_heads_;
     for (const auto& [stream, head] : older_heads_)
         if (head.state >= observed[stream].state) observed[stream] = head;
-    array_builder streams(type_oid::text);
-    array_builder heads(type_oid::int8);
-    array_builder ends(type_oid::boolean);
-    for (const auto& [stream, head] : observed) {
-        streams.add(stream);
-        heads.add(std::int64_t{head.state.first});
-        ends.add(head.state.second);
-    }
 
     // Timestamps are compared only if the history may have forked, because a mirror or an import
     // stores timestamps from another machine's clock. A standby cannot undo a commit while it runs.
@@ -231,15 +208,18 @@ awaitable<bool> restore_detector::lacks_observed_events(
     }
     // A standby can stay on the old timeline long after a failover, so its clock says nothing about
     // the age of its events. The time of its last commit does.
-    array_builder times(type_oid::int8);
+    column_arrays<std::string_view, offset_t, bool, std::int64_t> heads;
     for (const auto& [stream, head] : observed) {
         const bool was_replayed =
             !is_same_standby && known_->replayed_time_ms && head.since < known_->requested_at;
-        times.add(was_replayed ? *known_->replayed_time_ms + clock_tolerance_ms : written_by_ms);
+        heads.add_row(
+            stream,
+            head.state.first,
+            head.state.second,
+            was_replayed ? *known_->replayed_time_ms + clock_tolerance_ms : written_by_ms
+        );
     }
-    query find(query_file("watch/find_missing_event"));
-    find.array(std::move(streams)).array(std::move(heads)).array(std::move(ends));
-    find.integer(written_by_ms).array(std::move(times));
+    query find(query_file("watch/find_missing_event"), heads, written_by_ms);
     const result missing = co_await ask(db, std::move(find), until);
     co_return missing.rows() > 0;
 }

@@ -79,21 +79,25 @@ private:
 
     using head_map = std::unordered_map<std::string, observed_head>;
 
-    struct database_state {
+    /// A row of database_state.sql.
+    struct state_row {
         std::string instance; // Changes with a restart, a promotion or a table rewrite.
         std::string table_id; // Changes when the tables are created again, as by a dump.
         std::string renewal;  // The transaction that last renewed all epochs.
         std::string journal_epoch;
-        std::int64_t journal_head = 0;
         std::string recorded_timeline;
-        std::string timeline; // "system identifier/timeline"; empty if unknown.
         bool is_standby = false;
         bool is_complete = false; // False while a dump is being loaded.
         bool has_streams = false;
         bool is_writable = false;
         bool is_synchronous = false; // Commits wait for a standby.
         std::int64_t server_time_ms = 0;
+        std::int64_t journal_head = 0;
         std::optional<std::int64_t> replayed_time_ms; // Of a standby's newest commit.
+    };
+
+    struct database_state : state_row {
+        std::string timeline; // "system identifier/timeline"; empty if unknown.
         // A standby's clock is at least this far behind its primary's.
         std::int64_t clock_lag_ms = 0;
         std::chrono::steady_clock::time_point requested_at;

@@ -64,16 +64,24 @@ void log_replica_state(store_observer& observer, replica_state state) {
 
 } // namespace
 
+struct standby_monitor::status_row {
+    bool is_standby = false;
+    std::string replayed;
+    std::int64_t receiver = 0;
+    bool has_replayed_all = false; // Of what it has received.
+    std::int64_t commit_ms = 0;
+    std::int64_t now_ms = 0;
+};
+
 awaitable<bool> standby_monitor::poll(connection& db, deadline_t until) {
     const auto asked_at = clock::now();
-    query select_status(select_standby_status);
-    const result status = co_await ask(db, std::move(select_status), until);
-    const bool is_due = status.text(0, 1) != replayed_ || asked_at >= next_complete_poll_;
+    const result row = co_await ask(db, query(select_standby_status), until);
+    const auto status = row.one<status_row>();
+    const bool is_due = status.replayed != replayed_ || asked_at >= next_complete_poll_;
     if (is_due) {
-        query select_queued("SELECT coalesce(streamld.first_queued(), 0)");
-        const result queued = co_await ask(db, std::move(select_queued), until);
-        if (queued.integer(0, 0) != first_queued_) queued_since_ = asked_at;
-        first_queued_ = queued.integer(0, 0);
+        const result queued = co_await ask(db, query("SELECT streamld.first_queued()"), until);
+        const auto serial = queued.one<std::int64_t>();
+        if (std::exchange(first_queued_, serial) != serial) queued_since_ = asked_at;
         next_complete_poll_ = asked_at + complete_poll_interval;
     }
     replica_figures next = figures();
@@ -86,27 +94,27 @@ awaitable<bool> standby_monitor::poll(connection& db, deadline_t until) {
 }
 
 void standby_monitor::update(
-    replica_figures& next, const result& status, clock::time_point asked_at
+    replica_figures& next, const status_row& status, clock::time_point asked_at
 ) {
-    const bool has_replayed = status.text(0, 1) != replayed_;
-    replayed_ = status.text(0, 1);
+    const bool has_replayed = status.replayed != replayed_;
+    replayed_ = status.replayed;
     if (has_replayed) ++next.version;
-    if (!status.boolean(0, 0)) {
+    if (!status.is_standby) {
         next.state = replica_state::primary;
         next.current_as_of = asked_at;
         return;
     }
 
     // A receiver that the primary rejects exists for a moment, so a new one must be seen twice.
-    const std::int64_t receiver = status.integer(0, 2);
+    const std::int64_t receiver = status.receiver;
     const bool is_connected = receiver != 0 && receiver == receiver_.value_or(receiver);
-    const bool is_drained = is_connected && status.boolean(0, 3);
+    const bool is_drained = is_connected && status.has_replayed_all;
     if (has_replayed || !is_drained) quiet_since_ = asked_at;
     if (asked_at - quiet_since_ >= standby_quiet_time) next.current_as_of = asked_at;
 
-    const std::int64_t commit_ms = status.integer(0, 4);
+    const std::int64_t commit_ms = status.commit_ms;
     if (commit_ms != 0 && commit_ms != last_commit_ms_) {
-        const std::chrono::milliseconds age(status.integer(0, 5) - commit_ms);
+        const std::chrono::milliseconds age(status.now_ms - commit_ms);
         const auto committed_at = std::min(asked_at, asked_at - age);
         const bool starts_behind = !receiver_ && !is_drained;
         if (starts_behind || committed_at > next.current_as_of) next.current_as_of = committed_at;
@@ -142,10 +150,8 @@ replica_figures standby_monitor::figures() const {
 awaitable<std::string>
 read_standby_snapshot(connection& db, std::string previous, deadline_t until) {
     if (previous.empty()) previous = "1:1:";
-    query select(select_standby_snapshot);
-    select.text(previous);
-    const result row = co_await ask(db, std::move(select), until);
-    co_return row.text(0, 0);
+    const result row = co_await ask(db, query(select_standby_snapshot, previous), until);
+    co_return row.one<std::string>();
 }
 
 } // namespace streamld::store::postgres

@@ -32,7 +32,9 @@ public:
 private:
     using clock = std::chrono::steady_clock;
 
-    void update(replica_figures& next, const result& status, clock::time_point asked_at);
+    struct status_row;
+
+    void update(replica_figures& next, const status_row& status, clock::time_point asked_at);
     void publish(const replica_figures& next);
 
     store_observer& observer_;

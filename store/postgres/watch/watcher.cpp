@@ -1,7 +1,5 @@
 #include "store/postgres/watch/watcher.hpp"
 
-#include "store/postgres/queries.hpp"
-
 #include <algorithm>
 #include <optional>
 #include <random>
@@ -48,8 +46,8 @@ watcher::watcher(
     const open_options& options
 )
     : loop_(loop), listen_at_(listen_at), pool_(connections), peers_(parts.peers),
-      restores_(parts.restores), standby_(parts.standby), captures_(parts.captures),
-      observer_(observer), options_(options),
+      restores_(parts.restores), standby_(parts.standby), on_growth_(parts.on_growth),
+      on_unknown_growth_(parts.on_unknown_growth), observer_(observer), options_(options),
       poll_trouble_(observer, "polling for new events works again", reminder),
       listen_trouble_(observer, "notifications are arriving again"),
       name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
@@ -78,7 +76,7 @@ void watcher::saw_own(commit_report appends, bool is_in_order) {
         const std::string stream(append.stream);
         const offset_t last = append.first + static_cast<offset_t>(append.events.size()) - 1;
         restores_.observe(stream, last);
-        captures_.note_growth(stream);
+        on_growth_(stream);
         if (!is_in_order) {
             heads_.add(stream, last);
         } else if (!heads_.add_own(stream, append.first, last)) {
@@ -95,7 +93,7 @@ void watcher::saw_own(const ended_streams& ended) {
     }
 }
 
-void watcher::tell_deleted(const deleted_life& gone) {
+void watcher::tell_deleted(const stream_deletion& gone) {
     if (!heads_.add_deletion(gone.info.stream, gone.info.bounds.head, gone.id)) return;
     restores_.observe(gone.info.stream, gone.info.bounds.head, true);
     std::vector<store_observer::grown_stream> told(1);
@@ -111,7 +109,7 @@ void watcher::tell(std::vector<store_observer::grown_stream> streams, bool notif
     });
     for (const store_observer::grown_stream& grown : streams) {
         restores_.observe(grown.stream, grown.head, grown.is_closed);
-        captures_.note_growth(grown.stream);
+        on_growth_(grown.stream);
     }
     if (streams.empty()) return;
     if (notifies_peers) peers_.add_heads(streams);
@@ -214,9 +212,10 @@ boost::asio::awaitable<void> watcher::look() {
     // What is told from here on may be newer than the answer, and then must not be told again.
     heads_.age();
     if (is_first) {
-        query now(queries::current_snapshot);
-        const result row = co_await ask(*db, std::move(now), until);
-        polled_ = newest_ = {standby_snapshot.value_or(row.text(0, 0)), row.integer(0, 1)};
+        const result row = co_await ask(*db, query(poll_position_sql), until);
+        newest_ = row.one<poll_position>();
+        if (standby_snapshot) newest_.snapshot = *standby_snapshot;
+        polled_ = newest_;
         tell_unknown_changes();
         co_return;
     }
@@ -235,36 +234,47 @@ boost::asio::awaitable<void> watcher::poll_for_relay() {
     newest_ = co_await report_changes(*db, newest_, until);
 }
 
+struct watcher::change_row {
+    std::string_view snapshot; // Every row has the next poll_position.
+    std::int64_t journal_head = 0;
+    std::optional<std::string_view> stream; // NULL in the only row if nothing has changed.
+    offset_t head = 0;
+    bool is_closed = false;
+    std::optional<std::int64_t> deleted_id;
+};
+
 boost::asio::awaitable<watcher::poll_position>
 watcher::report_changes(connection& db, poll_position since, deadline_t until) {
-    query changes(queries::changed_streams);
-    changes.text(since.snapshot)
-        .integer(since.journal_head)
-        .integer(changed_max + 1)
-        .allow_prepare();
-    const result rows = co_await ask(db, std::move(changes), until);
+    constexpr const char* sql = R"(
+        SELECT (SELECT pg_current_snapshot()::text), (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1),
+            c.name, c.head, c.is_closed, c.deleted_id
+        FROM (SELECT) AS always
+        LEFT JOIN streamld.changed_streams($1::pg_snapshot, $2, $3) AS c ON true)";
+    query changes(sql, since.snapshot, since.journal_head, changed_max + 1);
+    const result rows = co_await ask(db, std::move(changes.allow_prepare()), until);
     if (rows.rows() > changed_max)
         tell_unknown_changes();
     else
-        tell_changes(rows);
-    poll_position reached{rows.text(0, 0), rows.integer(0, 1)};
+        tell_changes(rows.all<change_row>());
+    const auto first = rows.one<change_row>();
+    poll_position reached{std::string(first.snapshot), first.journal_head};
     co_return reached;
 }
 
 // Deletions first: where a name is among both, it was made again.
-void watcher::tell_changes(const result& rows) {
+void watcher::tell_changes(const std::vector<change_row>& rows) {
     std::vector<store_observer::grown_stream> deleted;
     std::vector<store_observer::grown_stream> grown;
-    for (int row = 0; row < rows.rows(); ++row) {
-        if (rows.is_null(row, 2)) continue;
+    for (const change_row& row : rows) {
+        if (!row.stream) continue;
         store_observer::grown_stream change;
-        change.stream = rows.text(row, 2);
-        change.head = rows.integer(row, 3);
-        change.is_closed = rows.boolean(row, 4);
-        change.is_deleted = !rows.is_null(row, 5);
+        change.stream = *row.stream;
+        change.head = row.head;
+        change.is_closed = row.is_closed;
+        change.is_deleted = row.deleted_id.has_value();
         if (!change.is_deleted) {
             grown.push_back(std::move(change));
-        } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 5))) {
+        } else if (heads_.add_deletion(change.stream, change.head, *row.deleted_id)) {
             restores_.observe(change.stream, change.head, true);
             deleted.push_back(std::move(change));
         }
@@ -277,7 +287,7 @@ void watcher::tell_changes(const result& rows) {
 }
 
 void watcher::tell_unknown_changes() {
-    captures_.note_unknown_growth();
+    on_unknown_growth_();
     observer_.look_at_all();
 }
 
@@ -332,8 +342,7 @@ boost::asio::awaitable<void> watcher::listen_once() {
     if (is_closing_) co_return;
     const auto until = clock::now() + watch_patience;
     ear_ = co_await connection::open(loop_.executor(), listen_at_, until, &stalled_);
-    query listen(queries::listen);
-    co_await ask(*ear_, std::move(listen), until);
+    co_await ask(*ear_, query("LISTEN streamld"), until);
     is_listening_.store(true);
     // Only now: whatever is committed after the LISTEN is heard.
     observer_.look_at_all();
@@ -388,9 +397,7 @@ boost::asio::awaitable<void> watcher::ask_itself(std::string nonce) {
         try {
             const auto until = clock::now() + answer_patience;
             lease db = co_await pool_.acquire(workload::watch, until);
-            query question(queries::notify);
-            question.text("? " + nonce);
-            co_await ask(*db, std::move(question), until);
+            co_await ask(*db, notify_query("? " + nonce), until);
             co_return;
         } catch (const error&) {
             // hear() reports the missing answer.

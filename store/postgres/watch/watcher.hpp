@@ -8,9 +8,7 @@
 // silent. The engine's loop.
 
 #include "store/options.hpp"
-#include "store/postgres/append/group_commit.hpp"
-#include "store/postgres/capture/relay.hpp"
-#include "store/postgres/deletion.hpp"
+#include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 #include "store/postgres/watch/known_heads.hpp"
@@ -25,6 +23,10 @@
 
 namespace streamld::store::postgres {
 
+/// Returns the point from which the watcher polls: a snapshot, and the journal's head in it.
+inline constexpr const char* poll_position_sql = R"(
+SELECT pg_current_snapshot()::text, (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1))";
+
 class watcher {
 public:
     /// The parts of the engine that the watcher runs before a poll, or informs of commits.
@@ -32,7 +34,8 @@ public:
         notifier& peers;
         restore_detector& restores;
         standby_monitor& standby; // Used only if the engine is read-only.
-        capture_relay& captures;
+        std::function<void(std::string_view stream)> on_growth;
+        std::function<void()> on_unknown_growth; // Any stream may have grown.
     };
 
     /// `listen_at` is where to LISTEN. All arguments must outlive the watcher.
@@ -53,7 +56,7 @@ public:
     void saw_own(const ended_streams& ended);
 
     /// This process has deleted it. Tells the observer, unless a look was faster.
-    void tell_deleted(const deleted_life& gone);
+    void tell_deleted(const stream_deletion& gone);
 
     /// Look now.
     void poke() noexcept;
@@ -84,12 +87,14 @@ private:
         std::int64_t journal_head = 0; // In that snapshot.
     };
 
+    struct change_row;
+
     boost::asio::awaitable<void> poll();
     boost::asio::awaitable<void> look();
     boost::asio::awaitable<void> poll_for_relay();
     boost::asio::awaitable<poll_position>
     report_changes(connection& db, poll_position since, deadline_t until);
-    void tell_changes(const result& rows);
+    void tell_changes(const std::vector<change_row>& rows);
     void tell_unknown_changes();
     void tell_restored(restore_cause cause);
     boost::asio::awaitable<void> listen();
@@ -107,7 +112,8 @@ private:
     notifier& peers_;
     restore_detector& restores_;
     standby_monitor& standby_;
-    capture_relay& captures_;
+    const std::function<void(std::string_view)> on_growth_;
+    const std::function<void()> on_unknown_growth_;
     store_observer& observer_;
     const open_options& options_;
     trouble_report poll_trouble_;

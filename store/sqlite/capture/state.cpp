@@ -3,6 +3,8 @@
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
 
+#include <boost/pfr/core.hpp>
+
 #include <sqlite3.h>
 
 namespace streamld::store::sqlite {
@@ -79,6 +81,16 @@ std::vector<std::vector<std::string>> read_text_rows(connection& db, const std::
     return rows;
 }
 
+/// Assigns the first columns to the members of a struct of strings.
+template <class Row>
+Row row_as(const std::vector<std::string>& columns) {
+    Row row;
+    boost::pfr::for_each_field(row, [&](std::string& member, std::size_t i) {
+        member = columns.at(i);
+    });
+    return row;
+}
+
 /// `row` comes from list_capture_records(). Only a rebuild can replace the primary key.
 void trace_record(connection& db, const std::vector<std::string>& row, capture_record& record) {
     record.present_names = trace_columns(row.at(9), row.at(10));
@@ -124,7 +136,7 @@ capture_list read_capture_status(connection& db) {
     const char* sql =
         generation == capture_generation::legacy ? list_legacy_status : list_capture_status;
     for (const auto& row : read_text_rows(db, sql))
-        captures.add_row(row, generation);
+        captures.add_row(row_as<capture_status_row>(row), generation);
     return captures;
 }
 
@@ -133,18 +145,19 @@ std::vector<capture_record> read_capture_records(connection& db) {
     std::vector<capture_record> records;
     if (generation >= capture_generation::previous) {
         for (const auto& row : read_text_rows(db, list_capture_records(generation))) {
-            capture_record& record = records.emplace_back(capture_record::from_row(row));
+            capture_record& record =
+                records.emplace_back(capture_record::from_row(row_as<capture_record_row>(row)));
             if (record.identity == column_identity::traced) trace_record(db, row, record);
             if (!record.is_active && has_removal_proof(db, record.stream))
                 record.identity = column_identity::traced;
         }
     } else if (db.has_table("streamld_capture_record")) {
         for (const auto& row : read_text_rows(db, list_removed_records))
-            records.push_back(capture_record::from_row(row));
+            records.push_back(capture_record::from_row(row_as<capture_record_row>(row)));
     }
     if (generation != capture_generation::none && has_schema_object(db, "streamld_capture_state"))
         for (const auto& row : read_text_rows(db, list_legacy_records))
-            records.push_back(capture_record::from_row(row));
+            records.push_back(capture_record::from_row(row_as<capture_record_row>(row)));
     if (!db.has_table("streamld_capture_condition")) return records;
     constexpr const char* find_conditions =
         "SELECT conditions FROM streamld_capture_condition WHERE stream = ?1";

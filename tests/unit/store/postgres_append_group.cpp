@@ -44,13 +44,8 @@ std::vector<parameter> parameters_of(const std::vector<const checked_append*>& g
 template <class T>
 std::string array_of(type_oid element, std::initializer_list<std::optional<T>> values) {
     array_builder built(element);
-    for (const auto& value : values) {
-        if (value) {
-            built.add(*value);
-        } else {
-            built.add_null();
-        }
-    }
+    for (const auto& value : values)
+        built.add(value);
     return std::move(built).take();
 }
 

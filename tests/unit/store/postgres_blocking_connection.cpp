@@ -32,7 +32,7 @@ BOOST_FIXTURE_TEST_SUITE(store_postgres_blocking_connection, setup_connection_fi
 
 BOOST_AUTO_TEST_CASE(scripts_and_queries_share_a_transaction) {
     db.run_script("BEGIN; CREATE TABLE t (n int); SELECT 1");
-    db.ask("INSERT INTO t VALUES ($1)", {"-7"});
+    db.ask("INSERT INTO t VALUES ($1)", -7);
     BOOST_TEST(db.ask("SELECT n FROM t").integer(0, 0) == -7);
     db.run_script("ROLLBACK");
     BOOST_TEST(db.ask("SELECT to_regclass('t')").is_null(0, 0));

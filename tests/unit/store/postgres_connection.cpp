@@ -45,7 +45,8 @@ std::optional<std::string> next_notification(postgres_session& session, deadline
 
 std::vector<query> prepared_insert(int value) {
     auto transaction = statements({"BEGIN", "INSERT INTO t VALUES ($1)", "COMMIT"});
-    transaction[1].small(value).allow_prepare();
+    transaction[1].bind(value);
+    transaction[1].allow_prepare();
     return transaction;
 }
 
@@ -167,8 +168,7 @@ BOOST_AUTO_TEST_CASE(copy_is_refused_and_does_not_hang) {
 
 BOOST_AUTO_TEST_CASE(text_that_is_no_utf8_is_the_callers_fault) {
     postgres_session session;
-    query what("SELECT $1");
-    what.text("\xFF");
+    query what("SELECT $1", "\xFF");
     std::vector<query> queries;
     queries.push_back(std::move(what));
 
@@ -184,8 +184,7 @@ BOOST_AUTO_TEST_CASE(large_questions_and_answers_pass_each_other) {
     const std::string large(std::size_t{32} << 20, 'x');
     std::vector<query> queries;
     for (int i = 0; i < 2; ++i) {
-        query echo("SELECT $1");
-        echo.bytes(large);
+        query echo("SELECT $1", streamld::store::postgres::bytea{large});
         queries.push_back(std::move(echo));
     }
 
@@ -266,7 +265,9 @@ BOOST_AUTO_TEST_CASE(own_session_keeps_the_limits_of_its_longest_deadline) {
     postgres_session session;
     const auto limit_for = [&](seconds timeout) {
         const auto show = statements({"SHOW statement_timeout"});
-        return session.loop.await(session.db().exchange(show, within(timeout))).at(0).text(0, 0);
+        return session.loop.await(session.db().exchange(show, within(timeout)))
+            .at(0)
+            .one<std::string>();
     };
     const auto failing = statements({"SELECT 1/0"});
 

@@ -287,7 +287,7 @@ BOOST_AUTO_TEST_CASE(a_request_does_not_inherit_the_time_limits_of_upkeep) {
     const auto statement_limit = [&](workload kind, seconds timeout) {
         const lease db = one.loop.await(one.connections.acquire(kind, soon()));
         return one.loop.await(ask(*db, query("SHOW statement_timeout"), within(timeout)))
-            .text(0, 0);
+            .one<std::string>();
     };
 
     BOOST_TEST(statement_limit(workload::upkeep, seconds(600)) == "10min");

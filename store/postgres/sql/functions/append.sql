@@ -61,7 +61,7 @@ END
 $$;
 
 -- Stores a group of publishes and returns one row for each, in order. `status` is an append_verdict
--- (store/postgres/append_group.hpp). A rejected publish stores nothing.
+-- (store/postgres/append/append_group.hpp). A rejected publish stores nothing.
 CREATE OR REPLACE FUNCTION streamld.append_events(
     -- One element per stream, in byte order, which is the locking order.
     p_streams text[],

@@ -208,7 +208,7 @@ AS $$
 $$;
 
 -- For a reader at the journal's end: assigns positions, and returns all entries after p_after with their events. A row
--- has the columns of queries/read_pages.sql without `scanned`, followed by those of queries/read_journal.sql. An entry has
+-- has the columns of read/read_pages.sql without `scanned`, followed by those of read/read_journal.sql. An entry has
 -- one row for each event, or one row without an event. A row without `stream` only carries the journal's state. There is
 -- no row if the server cannot assign positions, or if the reader is p_count entries behind, or so far that
 -- archive_deletions() could have moved an entry.

@@ -96,7 +96,7 @@ BEGIN
 END
 $$;
 
--- Sends the gateways a hint (store/postgres/notifier.hpp). After 64 hints in a transaction it sends a final `*`, which
+-- Sends the gateways a hint (store/postgres/watch/notifier.hpp). After 64 hints in a transaction it sends a final `*`, which
 -- makes them poll. The count is a local setting, so that a rollback undoes it together with the notifications.
 CREATE OR REPLACE FUNCTION streamld.notify_gateways(p_hint text)
 RETURNS void

@@ -166,7 +166,7 @@ BEGIN
         WHERE has_journal
             OR name NOT IN ('retention_rule', 'retention', 'journal_serial', 'remove_retention', 'delete_stream', 'latest'));
 
-    -- admin/migrate.cpp inserts schema.sql here, with IF NOT EXISTS and OR REPLACE added to its statements.
+    -- schema/migrate.cpp inserts schema.sql here, with IF NOT EXISTS and OR REPLACE added to its statements.
     EXECUTE $schema$
 @SCHEMA@
 $schema$;
@@ -229,7 +229,7 @@ $schema$;
     -- ------------------------------------------------------------ rows
 
     -- After logical replication the sequence lags, and the tasks below could collide with existing ones. Negative serials
-    -- avoid that, and leave the sequence for store/postgres/sequence_repair.hpp to diagnose.
+    -- avoid that, and leave the sequence for store/postgres/schema/sequence_repair.hpp to diagnose.
     INSERT INTO streamld.leftover (serial, stream_id)
     SELECT -stream_id, stream_id
     FROM streamld.stream_head

@@ -1,0 +1,94 @@
+#include "store/postgres/consumer_table.hpp"
+
+#include "store/common/refusals.hpp"
+#include "store/postgres/stream_table.hpp"
+#include "store/postgres/write_transaction.hpp"
+
+namespace streamld::store::postgres {
+
+using boost::asio::awaitable;
+
+query saved_offset_query(const std::string& stream, const std::string& consumer) {
+    constexpr const char* clauses =
+        "LEFT JOIN streamld.consumer AS c ON c.stream_id = s.id AND c.name = $2 WHERE s.name = $1";
+    return query(select_streams(", c.saved", clauses), stream, consumer);
+}
+
+offset_t saved_offset_of(const result& rows) {
+    const auto row = rows.first<stream_row, offset_t>();
+    if (!row) throw unknown_stream();
+    return std::get<offset_t>(*row);
+}
+
+query save_offset_query(const std::string& stream, const std::string& consumer, offset_t offset) {
+    constexpr const char* sql =
+        "SELECT status, saved, advanced, head FROM streamld.save_consumer($1, $2, $3)";
+    return query(sql, stream, consumer, offset);
+}
+
+save_outcome save_outcome_of(const result& rows) {
+    enum class outcome { saved, unknown_stream, beyond_head };
+    const auto [status, saved, head] = rows.one<outcome, save_outcome, offset_t>();
+    if (status == outcome::unknown_stream) throw unknown_stream();
+    if (status == outcome::beyond_head) throw beyond_head(head);
+    return saved;
+}
+
+awaitable<offset_t>
+read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
+    const result rows = co_await ask(db, saved_offset_query(stream, consumer), deadline);
+    co_return saved_offset_of(rows);
+}
+
+awaitable<save_outcome> save_offset(
+    connection& db, std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+) {
+    const result rows =
+        co_await write_durably(db, save_offset_query(stream, consumer, offset), deadline);
+    co_return save_outcome_of(rows);
+}
+
+awaitable<nothing>
+forget_consumer(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        WITH known AS (
+            SELECT id FROM streamld.stream WHERE name = $1
+        ), deleted AS (
+            DELETE FROM streamld.consumer WHERE stream_id = (SELECT id FROM known) AND name = $2
+        )
+        SELECT count(*) > 0
+        FROM known)";
+    const result has_stream = co_await write_durably(db, query(sql, stream, consumer), deadline);
+    if (!has_stream.one<bool>()) throw unknown_stream();
+    co_return nothing{};
+}
+
+awaitable<std::vector<consumer_offset>>
+list_consumers(connection& db, std::string stream, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT c.name, c.saved
+        FROM streamld.stream AS s
+        LEFT JOIN streamld.consumer AS c ON c.stream_id = s.id
+        WHERE s.name = $1
+        ORDER BY c.name)";
+    const result rows = co_await ask(db, query(sql, stream), deadline);
+    auto consumers = rows.all<consumer_offset>();
+    if (consumers.empty()) throw unknown_stream();
+    // A stream without consumers has one row of NULLs.
+    if (consumers.front().consumer.empty()) consumers.clear();
+    co_return consumers;
+}
+
+awaitable<std::vector<consumer_progress>>
+list_consumers_by_lag(connection& db, std::size_t limit, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT s.name, c.name, c.saved, s.head, s.horizon
+        FROM streamld.consumer AS c
+        JOIN streamld.stream AS s ON s.id = c.stream_id
+        ORDER BY s.head - c.saved DESC, s.name, c.name
+        LIMIT $1)";
+    const result rows = co_await ask(db, query(sql, limit), deadline);
+    co_return rows.all<consumer_progress>();
+}
+
+} // namespace streamld::store::postgres

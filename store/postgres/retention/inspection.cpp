@@ -1,0 +1,107 @@
+#include "store/postgres/retention/inspection.hpp"
+
+#include "store/postgres/libpq/index_plans.hpp"
+#include "store/postgres/sql_files.hpp"
+#include "store/postgres/stream_table.hpp"
+
+#include <charconv>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using boost::asio::awaitable;
+
+/// A row of inspect_streams.sql. retention_state describes the members.
+struct inspected_row {
+    std::size_t index = 0;
+    offset_t old_through = 0;
+    std::int64_t next_event_at = 0;
+    offset_t handled_through = offset_max;
+    offset_t before_snapshot = offset_max;
+    offset_t tombstone = offset_max;
+    std::int64_t tombstone_at = 0;
+    std::string_view occupied_at;
+    bool is_protected = false;
+    std::optional<retention_rule> own_rule;
+    stream_row stream;
+
+    [[nodiscard]] retention_state to_state(std::string name) const {
+        retention_state state{
+            .info = stream.to_info(std::move(name)),
+            .own_rule = own_rule,
+            .old_through = old_through,
+            .next_event_at = next_event_at,
+            .handled_through = handled_through,
+            .before_snapshot = before_snapshot,
+            .tombstone = tombstone,
+            .tombstone_at = tombstone_at,
+            .is_protected = is_protected};
+        std::from_chars(
+            occupied_at.data(), occupied_at.data() + occupied_at.size(), state.occupied_at
+        );
+        return state;
+    }
+};
+
+query inspect_query(const std::vector<ruled_stream>& streams, std::int64_t now) {
+    column_arrays<std::string_view, std::int64_t, offset_t, offset_t, bool, bool, bool, bool> rows;
+    for (const auto& [name, rule, old_through, age_scan_max] : streams)
+        rows.add_row(
+            name,
+            rule.age ? std::optional(now - *rule.age * 1000) : std::nullopt,
+            old_through,
+            age_scan_max,
+            rule.guard_consumers,
+            rule.keep_from_snapshot,
+            rule.keep_latest,
+            rule.expire_after.has_value()
+        );
+    return query(
+        query_file("retention/inspect_streams"), rows, occupied_attribute, protected_stream_prefix
+    );
+}
+
+} // namespace
+
+awaitable<std::vector<retention_state>> inspect_streams(
+    connection& db, std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline
+) {
+    const result rows = co_await ask_with_index_plans(db, inspect_query(streams, now), deadline);
+    std::vector<retention_state> states;
+    for (const ruled_stream& stream : streams)
+        states.emplace_back().info.stream = stream.name;
+    column_arrays<std::string_view, std::size_t> expired;
+    for (const inspected_row& row : rows.all<inspected_row>()) {
+        const ruled_stream& stream = streams.at(row.index);
+        states[row.index] = row.to_state(stream.name);
+        if (may_have_expired(stream.rule, states[row.index].info, now))
+            expired.add_row(stream.name, row.index);
+    }
+    if (expired.empty()) co_return states;
+
+    // The table exists only in a database that has had a capture.
+    query probe("SELECT has_table_privilege(to_regclass('streamld.capture'), 'SELECT')");
+    const result has_captures = co_await ask(db, std::move(probe), deadline);
+    if (!has_captures.one<bool>()) co_return states;
+    query select(query_file("retention/captured_streams"), expired);
+    const result captured = co_await ask_with_index_plans(db, std::move(select), deadline);
+    for (const std::size_t index : captured.all<std::size_t>())
+        states.at(index).is_needed_by_capture = true;
+    co_return states;
+}
+
+awaitable<size_lists>
+read_size_lists(connection& db, std::vector<size_request> ranges, deadline_t deadline) {
+    column_arrays<std::string_view, offset_t, offset_t> wanted;
+    for (const size_request& range : ranges)
+        wanted.add_row(range.stream, range.after, range.through);
+    query select(query_file("retention/payload_sizes"), wanted);
+    const result rows = co_await ask_with_index_plans(db, std::move(select), deadline);
+    size_lists sizes(ranges.size());
+    for (const auto& [index, size] : rows.all<std::size_t, std::uint32_t>())
+        sizes.at(index).push_back(size);
+    co_return sizes;
+}
+
+} // namespace streamld::store::postgres
