@@ -95,6 +95,10 @@ public:
     virtual boost::asio::awaitable<size_lists>
     read_sizes(std::vector<size_request> ranges, deadline_t deadline) = 0;
 
+    /// Returns up to 1,000 patterns that have a consumer and can match a name with this prefix.
+    virtual boost::asio::awaitable<std::vector<std::string>>
+    consumed_patterns(std::string prefix, deadline_t deadline) = 0;
+
     /// Changes distinct streams in one transaction. A change whose condition fails is omitted.
     /// Waiting for the locks of more than one stream can cause a deadlock.
     virtual boost::asio::awaitable<std::vector<retention_result>>

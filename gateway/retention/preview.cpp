@@ -1,6 +1,7 @@
 #include "retention/preview.hpp"
 
 #include "base/moment.hpp"
+#include "base/name_pattern.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/survey.hpp"
 #include "store/errors.hpp"
@@ -164,6 +165,22 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
             );
             if (!states.front().is_protected) co_return stream.stream;
         }
+    } catch (const store::error&) {
+        // The request must not fail because of a warning.
+    }
+    co_return std::nullopt;
+}
+
+boost::asio::awaitable<std::optional<std::string>>
+find_unguarded_pattern(store::engine& engine, store::retention_scope scope) {
+    const store::deadline_t deadline = std::chrono::steady_clock::now() + preview_page_time;
+    try {
+        const auto patterns =
+            co_await store::retention_store_of(engine).consumed_patterns(scope.name, deadline);
+        for (const std::string& pattern : patterns)
+            if (scope.is_prefix ? any_overlaps({&pattern, 1}, scope.name + '*')
+                                : covers(pattern, scope.name))
+                co_return pattern;
     } catch (const store::error&) {
         // The request must not fail because of a warning.
     }

@@ -52,4 +52,9 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
     store::engine& engine, const rule_registry& registry, proposed_change change
 );
 
+/// Returns a pattern that has a consumer and matches streams of the scope. guard_consumers does not
+/// protect such a consumer. This is only for a warning, so it returns nothing if the store fails.
+boost::asio::awaitable<std::optional<std::string>>
+find_unguarded_pattern(store::engine& engine, store::retention_scope scope);
+
 } // namespace streamld::retention

@@ -18,6 +18,18 @@ boost::asio::awaitable<std::vector<pattern_consumer>> list_pattern_consumers(
     co_return rows.all<pattern_consumer>();
 }
 
+boost::asio::awaitable<std::vector<std::string>>
+list_consumed_patterns(connection& db, std::string prefix, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT DISTINCT pattern
+        FROM streamld.pattern_consumer
+        WHERE starts_with(pattern, $1) OR starts_with($1, split_part(pattern, '*', 1))
+        ORDER BY pattern
+        LIMIT 1000)";
+    const result rows = co_await ask(db, query(sql, prefix), deadline);
+    co_return rows.all<std::string>();
+}
+
 boost::asio::awaitable<bool> save_pattern_consumer(
     connection& db, pattern_consumer saved, std::string expected, deadline_t deadline
 ) {

@@ -256,6 +256,11 @@ public:
         );
     }
 
+    awaitable<std::vector<std::string>>
+    consumed_patterns(std::string prefix, deadline_t deadline) override {
+        return lane_.run_read<&list_consumed_patterns>(deadline, std::move(prefix));
+    }
+
     awaitable<bool> save_pattern_consumer(
         pattern_consumer consumer, std::string expected, deadline_t deadline
     ) override {

@@ -17,6 +17,19 @@ std::vector<pattern_consumer> list_pattern_consumers(
     return found;
 }
 
+std::vector<std::string> list_consumed_patterns(connection& db, const std::string& prefix) {
+    constexpr const char* sql = R"(
+        SELECT DISTINCT pattern
+        FROM streamld_pattern_consumer
+        WHERE instr(pattern, ?1) = 1 OR instr(?1, substr(pattern, 1, instr(pattern || '*', '*') - 1)) = 1
+        ORDER BY pattern
+        LIMIT 1000)";
+    std::vector<std::string> patterns;
+    for (const auto row = db.query(sql, prefix); row->step();)
+        patterns.emplace_back(row->bytes(0));
+    return patterns;
+}
+
 bool save_pattern_consumer(
     connection& db, const pattern_consumer& saved, const std::string& expected
 ) {

@@ -88,19 +88,29 @@ bool is_rule_preview(const exchange& request) {
 /// Returns the warnings about the rules after the change as a JSON array, or an empty string.
 boost::asio::awaitable<std::string>
 rule_warnings(exchange& request, retention::proposed_change change) {
-    std::string warning = co_await literal_star_warning(request, change.scope, "/retention");
+    std::vector<std::string> warnings;
+    std::string star = co_await literal_star_warning(request, change.scope, "/retention");
+    if (!star.empty()) warnings.push_back(std::move(star));
     const read_queue::slot engine = co_await request.take_read_slot();
-    const auto stream = co_await retention::find_unprotected_table(
-        *engine, request.shared.retention_rules, std::move(change)
-    );
+    const auto stream =
+        co_await retention::find_unprotected_table(*engine, request.shared.retention_rules, change);
     if (stream)
-        warning = "stream " + *stream +
-                  " has keyed events, and the rule can delete the newest event of a key; "
-                  "to keep those events, set keepLatest (--keep-latest)";
-    if (warning.empty()) co_return "";
-    std::string list = "[";
-    append_json_string(list, warning);
-    co_return list + ']';
+        warnings.push_back(
+            "stream " + *stream +
+            " has keyed events, and the rule can delete the newest event of a key; "
+            "to keep those events, set keepLatest (--keep-latest)"
+        );
+    if (change.rule && change.rule->guard_consumers) {
+        const auto pattern = co_await retention::find_unguarded_pattern(*engine, change.scope);
+        if (pattern)
+            warnings.push_back(
+                "the pattern " + *pattern +
+                " has a consumer, which guardConsumers (--guard-consumers) does not protect; the "
+                "rule "
+                "can delete events before that consumer has processed them"
+            );
+    }
+    co_return warnings.empty() ? "" : json_array_of(warnings);
 }
 
 /// Responds with one page of what the change would delete.
@@ -176,6 +186,8 @@ answer_t get_rule(exchange& request) {
     // The warnings concern only this stream, even if the rule is for a prefix.
     retention::proposed_change as_own_rule{{stream, false}, effective->rule};
     as_own_rule.rule->scope = as_own_rule.scope;
+    // Any subscriber can read a rule, but only an administrator should learn of others' patterns.
+    as_own_rule.rule->guard_consumers = false;
     const std::string warnings = co_await rule_warnings(request, as_own_rule);
     append_rule(response.body, *effective, request.shared.retention_rules, warnings);
     co_return response;

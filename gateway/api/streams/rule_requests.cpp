@@ -62,6 +62,15 @@ store::retention_scope settable_scope(const exchange& request) {
     return scope;
 }
 
+std::string json_array_of(const std::vector<std::string>& texts) {
+    std::string list = "[";
+    for (const std::string& text : texts) {
+        if (list.size() > 1) list += ',';
+        append_json_string(list, text);
+    }
+    return list + ']';
+}
+
 boost::asio::awaitable<std::string> literal_star_warning(
     exchange& request, const store::retention_scope& scope, std::string_view path
 ) {

@@ -17,6 +17,8 @@ namespace streamld::api {
 /// Like granted_scope(), but also rejects a prefix that looks like a pattern.
 [[nodiscard]] store::retention_scope settable_scope(const exchange& request);
 
+[[nodiscard]] std::string json_array_of(const std::vector<std::string>& texts);
+
 /// Returns a warning if the scope is a stream that does not exist and has a `*` in its name, and
 /// otherwise an empty string. `path` is the route for the rules of prefixes.
 boost::asio::awaitable<std::string>

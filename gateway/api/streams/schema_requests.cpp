@@ -16,15 +16,6 @@ namespace {
 
 constexpr std::size_t schema_page_bytes = std::size_t{1} << 20;
 
-std::string json_array_of(const std::vector<std::string>& texts) {
-    std::string list = "[";
-    for (const std::string& text : texts) {
-        if (list.size() > 1) list += ',';
-        append_json_string(list, text);
-    }
-    return list + ']';
-}
-
 void append_schema(
     std::string& out, const schemas::compiled_rule& schema, const std::string& warning = {}
 ) {

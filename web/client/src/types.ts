@@ -472,7 +472,7 @@ export interface RetentionRule extends Retention {
   readonly prefix?: string;
   /** `store` if the rule is saved in the store, `configuration` if it comes from the gateway's settings. */
   readonly source: "store" | "configuration";
-  /** Present if the rule lacks `keepLatest` and applies to keyed events. Lists of rules omit it. */
+  /** Present if the rule can delete events that a reader needs. Lists of rules omit it. */
   readonly warnings?: readonly string[];
   /** How much the responding gateway has removed under this rule since it started. */
   readonly removed: { readonly events: number; readonly streams: number };

@@ -107,9 +107,11 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
 export function describeRule(rule: Retention, warnings?: readonly string[]): HTMLElement[] {
   const items = sentencesOf(rule).map((words) => element("li", "", {}, words));
   const list = element("ul", "range__list", {}, ...items);
-  if (!warnings) return [list];
-  const warning = `This stream has keyed events, and the rule can delete the current value of a key. To prevent that, select “${keepLatestLabel}”.`;
-  return [list, element("p", "range__warning", {}, warning)];
+  const keyed = `This stream has keyed events, and the rule can delete the current value of a key. To prevent that, select “${keepLatestLabel}”.`;
+  const texts = (warnings ?? []).map((warning) =>
+    warning.includes("--keep-latest") ? keyed : `Warning: ${warning}.`,
+  );
+  return [list, ...texts.map((text) => element("p", "range__warning", {}, text))];
 }
 
 function ruleFields() {
