@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: debian iproute
+// tools: debian iproute proxies
 // load: long
 //
 // The Debian package, as an operator uses it: on a machine without the checkout.
@@ -53,6 +53,33 @@ describe("the Debian package", () => {
       events.map(({ payload }) => payload),
       ["installed", "by SQL", "restarted", "upgraded", "gone back", "installed again"],
     );
+  });
+
+  // This takes up to a minute of real time, because it waits for cron.
+  it("serves a public status page by the production guide, and restores it", { skip: needsRight(machine, "/srv", "true") }, async () => {
+    const guide = "docs/operations/production.md";
+    const save = (name, text) => writeFile(join(folder, "production", name), text);
+    await mkdir(join(folder, "production"));
+    for (const file of ["go_to_production.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
+    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "checks", "backup", "restore"])
+      await save(name, namedBlock(guide, name));
+    await save("doctor", `${namedBlock(guide, "doctor").trim()} --ca /etc/ssl/streamld/fullchain.pem`);
+    await save("check.sh", namedBlock("docs/guides/live-chart.md", "check"));
+
+    const facts = await runOk(machine, folder, "/srv/go_to_production.sh");
+
+    assert.deepEqual(facts.trim().split("\n"), [
+      "page: 200",
+      "visitor publishes: 401",
+      "visitor reads another stream: 401",
+      ...["/metrics", "//metrics", "/%6detrics", "/a/../metrics"].map((path) => `${path}: 404`),
+      "local metrics: 200",
+      'rule: "age":2678400',
+      'notes: "before the backup" "after the restore"',
+      "SSE while stopped: 200",
+      "publish while stopped: 502",
+    ]);
+    assert.ok((await readFile(join(here, "../..", guide), "utf8")).split(/\s+/).length <= 1000, "the guide has at most 1,000 words");
   });
 
   it("explains every command and setting, and has no others in its file", async () => {

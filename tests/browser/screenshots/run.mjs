@@ -2,7 +2,6 @@
 // Without a directory it writes the images in docs/images/. With one, it writes every view there: at 375 and
 // 1280 px, light and dark.
 
-import { randomInt } from "node:crypto";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { argv } from "node:process";
@@ -11,7 +10,6 @@ import { fileURLToPath } from "node:url";
 import { launchBrowser } from "../../support/browser.mjs";
 import { tokenLines, tokenOf } from "../../support/credentials.mjs";
 import { Gateway } from "../../support/gateway.mjs";
-import { publish } from "../../support/http.mjs";
 import { seedChecks } from "../../support/status_page.mjs";
 import { startShop } from "./shop.mjs";
 import { emptyViews, shopViews, tokenViews } from "./views.mjs";
@@ -41,15 +39,6 @@ async function writeManualImages() {
   } finally {
     await stopShop();
   }
-
-  // This is the README's loop.
-  const page = await openPage({ viewport: { width: 1100, height: 520 } });
-  for (let second = 0; second < 60; second += 1) {
-    await publish(gateway, "demo", { temperature: 20 + randomInt(5) });
-    await delay(1000);
-  }
-  await openView(page, { hash: "#/streams/demo/chart", shows: "· max" });
-  await writeImage(page, "chart.png");
 
   await seedChecks(gateway);
   const statusPage = await openPage({ viewport: { width: 1280, height: 885 } });
