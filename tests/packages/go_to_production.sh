@@ -13,7 +13,9 @@ echo '127.0.0.1 status.example' >>/etc/hosts
 
 # The substitute for systemctl knows only streamld.
 systemctl() { if [[ $2 == nginx ]]; then nginx; else command systemctl "$@"; fi; }
-export -f systemctl
+# The machine has no network, but it has the other packages in some version.
+apt-get() { command apt-get --no-upgrade "$@"; }
+export -f systemctl apt-get
 
 run() { for block in "$@"; do (cd old && bash -euo pipefail "../production/$block" <<<y >&2); done; }
 visit() { curl -sS --path-as-is --cacert /etc/ssl/streamld/fullchain.pem "${@:2}" "https://status.example$1"; }

@@ -113,8 +113,8 @@ def paragraph(text: str) -> str:
 
 
 def table(headings: tuple[str, str], rows: list[tuple[str, str]]) -> str:
-    lines = [" | ".join(cell.replace("|", r"\|") for cell in row) for row in (headings, ("---", "---"), *rows)]
-    return "\n".join(f"| {line} |" for line in lines)
+    head, *body = ("| " + " | ".join(cell.replace("|", r"\|") for cell in row) + " |" for row in (headings, *rows))
+    return "\n".join([head, "|---|---|", *body])
 
 
 def setting_section(row: Row) -> Iterator[str]:
@@ -122,17 +122,14 @@ def setting_section(row: Row) -> Iterator[str]:
     if not setting:
         raise ValueError(f"cannot parse this line of `streamld serve --help`: {row.term}")
     name, value, default = setting.group("name", "value", "default")
-    facts = [f"Value: `{value}`" if value else "Value: none on the command line"]
-    if "[repeatable]" in row.term:
-        facts[0] += " (repeatable)"
+    usage = f"`--{name} {value}`" if value else f"`--{name}`"
+    facts = [f"{usage}, `STREAMLD_{name.upper().replace('-', '_')}`"]
     if default:
         facts.append(f"Default: {default}" if " " in default else f"Default: `{default}`")
     elif not value:
         facts.append("Default: `off`")
-    facts.append(f"Environment variable: `STREAMLD_{name.upper().replace('-', '_')}`")
-    if "[reloadable]" in row.term:
-        facts.append("Reloadable")
-    yield from (f"### `--{name}`", paragraph(row.text), "\n".join(f"- {fact}" for fact in facts))
+    facts += [trait.capitalize() for trait in ("repeatable", "reloadable") if f"[{trait}]" in row.term]
+    yield from (f"### `--{name}`", paragraph(". ".join(facts) + "."), paragraph(row.text))
 
 
 def setting_links(group: Block) -> str:
