@@ -72,10 +72,11 @@ list_consumers(connection& db, std::string stream, deadline_t deadline) {
         WHERE s.name = $1
         ORDER BY c.name)";
     const result rows = co_await ask(db, query(sql, stream), deadline);
-    auto consumers = rows.all<consumer_offset>();
-    if (consumers.empty()) throw unknown_stream();
+    if (rows.rows() == 0) throw unknown_stream();
+    std::vector<consumer_offset> consumers;
     // A stream without consumers has one row of NULLs.
-    if (consumers.front().consumer.empty()) consumers.clear();
+    for (auto& consumer : rows.all<std::optional<consumer_offset>>())
+        if (consumer) consumers.push_back(std::move(*consumer));
     co_return consumers;
 }
 

@@ -186,8 +186,8 @@ awaitable<void> engine_core::monitor() {
 
 awaitable<void> engine_core::measure_size(deadline_t until) {
     const lease db = co_await connections.acquire(workload::watch, until);
-    const result size = co_await ask(*db, query(store_size_sql), until);
-    store_bytes_.store(size.one<std::uint64_t>(), std::memory_order_relaxed);
+    const std::uint64_t size = co_await read_store_size(*db, until);
+    store_bytes_.store(size, std::memory_order_relaxed);
 }
 
 } // namespace streamld::store::postgres

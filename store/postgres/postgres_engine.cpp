@@ -1,5 +1,6 @@
 #include "store/postgres/postgres_engine.hpp"
 
+#include "store/common/json_text.hpp"
 #include "store/common/refusals.hpp"
 #include "store/postgres/append/amendment.hpp"
 #include "store/postgres/capture/state.hpp"
@@ -125,7 +126,12 @@ public:
     awaitable<std::vector<stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, deadline_t deadline
     ) override {
-        return lane_.run_read<&list_streams>(deadline, std::move(prefix), std::move(after), limit);
+        // The server would reject such a prefix, which no name has.
+        if (!is_plain_utf8(prefix)) co_return std::vector<stream_info>();
+        if (!is_plain_utf8(after)) throw error(errc::invalid_name, "the name is not UTF-8");
+        co_return co_await lane_.run_read<&list_streams>(
+            deadline, std::move(prefix), std::move(after), limit
+        );
     }
 
     awaitable<std::vector<stream_info>>

@@ -51,7 +51,7 @@ std::string select_streams(const char* more_columns, const char* clauses) {
            clauses;
 }
 
-std::string select_stream_from(const char* more_columns, const char* call) {
+std::string select_stream_from_call(const char* more_columns, const char* call) {
     return std::string(select_stream_row) + more_columns + "\nFROM " + call +
            " AS s\nLEFT JOIN (SELECT close_reason FROM " + all_streams_sql +
            " AS t WHERE name = $1) AS r ON true";
@@ -90,12 +90,9 @@ find_stream(connection& db, std::string stream, deadline_t deadline) {
 awaitable<std::vector<stream_info>> list_streams(
     connection& db, std::string prefix, std::string after, std::size_t limit, deadline_t deadline
 ) {
-    // The server would reject such a prefix, which no name has.
-    if (!is_plain_utf8(prefix)) co_return std::vector<stream_info>();
-    if (!is_plain_utf8(after)) throw error(errc::invalid_name, "the name is not UTF-8");
     constexpr const char* clauses = "WHERE s.name > $1 AND s.name >= $2 ORDER BY s.name LIMIT $3";
     query select(select_streams(", s.name", clauses), after, prefix, limit);
-    co_return co_await read_streams_with_prefix(db, std::move(select), prefix, deadline);
+    return read_streams_with_prefix(db, std::move(select), prefix, deadline);
 }
 
 awaitable<std::vector<stream_info>>
@@ -145,7 +142,7 @@ awaitable<described_stream> describe_stream(
 }
 
 awaitable<engine::created> create_stream(connection& db, std::string stream, deadline_t deadline) {
-    query call(select_stream_from(", s.is_new", "streamld.create_stream($1)"), stream);
+    query call(select_stream_from_call(", s.is_new", "streamld.create_stream($1)"), stream);
     const result rows = co_await write_durably(db, std::move(call), deadline);
     const auto [row, is_new] = rows.one<stream_row, bool>();
     co_return engine::created{.info = row.to_info(std::move(stream)), .is_new = is_new};
@@ -159,7 +156,7 @@ awaitable<stream_info> delete_stream(
     constexpr const char* function =
         "streamld.remove_stream($1, $2, nullif(encode($3, 'escape'), ''), $4, false)";
     query call(
-        select_stream_from(", s.status, s.id", function),
+        select_stream_from_call(", s.status, s.id", function),
         request.stream,
         request.expected_head,
         bytea{request.expected_epoch},

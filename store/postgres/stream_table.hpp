@@ -16,6 +16,7 @@ inline constexpr const char* all_streams_sql =
     "SELECT * FROM streamld.stream_head WHERE stream_id = i.id ORDER BY generation DESC LIMIT 1"
     ") AS h)";
 
+/// Stored functions return these columns too, so this struct cannot change.
 struct bounds_row {
     std::optional<std::string_view> epoch; // NULL if the stream does not exist.
     offset_t head = 0;
@@ -42,7 +43,7 @@ struct stream_row {
 [[nodiscard]] std::string select_streams(const char* more_columns, const char* clauses);
 
 /// The same for a call of a function that returns the bounds of the stream $1.
-[[nodiscard]] std::string select_stream_from(const char* more_columns, const char* call);
+[[nodiscard]] std::string select_stream_from_call(const char* more_columns, const char* call);
 
 /// Returns a stream_row, or no row.
 [[nodiscard]] query find_stream_query(const std::string& stream);
@@ -58,6 +59,7 @@ bounds_or_deletion(connection& db, bounds_row found, std::string stream, deadlin
 boost::asio::awaitable<std::optional<stream_info>>
 find_stream(connection& db, std::string stream, deadline_t deadline);
 
+/// `prefix` and `after` must be UTF-8.
 boost::asio::awaitable<std::vector<stream_info>> list_streams(
     connection& db, std::string prefix, std::string after, std::size_t limit, deadline_t deadline
 );

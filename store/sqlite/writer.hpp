@@ -3,6 +3,15 @@
 // commit); each waiter is answered after it. A request that fails its own check fails alone; if the
 // storage fails, all of the group do, and the connection is opened anew by itself. Between groups
 // it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
+//
+// These optimizations were rejected:
+// - Committing on a single publisher's own thread is slightly faster, but a disk stall would then
+//   pause the whole shard.
+// - Smaller commit groups would allow work during each sync, but are slower because each commit has
+//   a fixed cost.
+// - Less frequent checkpoints gain almost nothing, and pause commits for longer.
+// - A larger page cache, mmap, and spreading a checkpoint's writes with sync_file_range gain little
+//   or nothing.
 
 #include "store/common/write_health.hpp"
 #include "store/sqlite/change_board.hpp"

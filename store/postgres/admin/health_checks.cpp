@@ -73,6 +73,15 @@ checked_append trial_publish(std::string stream, std::string payload) {
 
 } // namespace
 
+awaitable<std::uint64_t> read_store_size(connection& db, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT coalesce(sum(pg_total_relation_size(c.oid)), 0)::bigint
+        FROM pg_class AS c
+        WHERE c.relnamespace = 'streamld'::regnamespace AND c.relkind = 'r')";
+    const result size = co_await ask(db, query(sql), deadline);
+    co_return size.one<std::uint64_t>();
+}
+
 struct health_checks::blocker_search {
     explicit blocker_search(const boost::asio::any_io_executor& loop) : changed(loop) {}
 

@@ -23,10 +23,7 @@ ON CONFLICT (key) DO UPDATE
 SET value = excluded.value)";
 
 /// Returns the bytes of the schema's tables and indexes.
-inline constexpr const char* store_size_sql = R"(
-SELECT coalesce(sum(pg_total_relation_size(c.oid)), 0)::bigint
-FROM pg_class AS c
-WHERE c.relnamespace = 'streamld'::regnamespace AND c.relkind = 'r')";
+boost::asio::awaitable<std::uint64_t> read_store_size(connection& db, deadline_t deadline);
 
 class health_checks {
 public:

@@ -3,6 +3,10 @@
 // beginning a statement costs the server more than one event does, and since the rules would hold
 // the streams' locks for another round trip if they were here. Payloads are bytea whatever their
 // type: nothing is converted, and NUL bytes may be in them. Pure; any thread.
+//
+// In a large group, writing the rows dominates, so removing checks from append_events gains little.
+// For a single event, starting each query dominates, so append_event and follow_journal run few and
+// simple ones.
 
 #include "store/common/publishing.hpp"
 #include "store/postgres/commit_hooks.hpp"

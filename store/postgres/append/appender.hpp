@@ -4,6 +4,10 @@
 // lock: a stream that another transaction holds moves to the held lanes, with all its publishes,
 // and delays only itself. It comes back when its queue there is empty. With a short wait for locks
 // in the main lane instead, one held stream would delay each group by that time.
+//
+// The gateway and Postgres take turns, because only one group is in flight. On two cores,
+// overlapping two groups gains nothing. Smaller groups are slower, and so is sending a group
+// without waiting for more publishes.
 
 #include "store/options.hpp"
 #include "store/postgres/append/group_commit.hpp"

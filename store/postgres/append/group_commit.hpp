@@ -10,7 +10,6 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <chrono>
-#include <optional>
 
 namespace streamld::store::postgres {
 

@@ -136,7 +136,7 @@ public:
     }
 
     capture_generation generation() override {
-        return db_.ask(find_capture_objects).one<capture_objects>().generation;
+        return db_.ask(find_capture_installation).one<capture_installation>().generation;
     }
 
     std::optional<source_table> find_table(const std::string& name) override {

@@ -31,19 +31,20 @@ constexpr std::chrono::seconds queue_check_interval_min{30};
 constexpr std::chrono::minutes queue_check_interval_max{5};
 constexpr std::chrono::seconds suspicious_backlog_age{5};
 
-boost::asio::awaitable<capture_objects> read_capture_objects(connection& db, deadline_t until) {
-    query select(find_capture_objects);
+boost::asio::awaitable<capture_installation>
+read_capture_installation(connection& db, deadline_t until) {
+    query select(find_capture_installation);
     const result row = co_await ask(db, std::move(select.allow_prepare()), until);
-    co_return row.one<capture_objects>();
+    co_return row.one<capture_installation>();
 }
 
 } // namespace
 
 boost::asio::awaitable<std::string>
 find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
-    const capture_objects objects = co_await read_capture_objects(db, until);
-    if (objects.generation == capture_generation::none) co_return std::string();
-    query find_newest(capture_queries_for(objects.generation).newest_queued, stream, through);
+    const capture_installation installed = co_await read_capture_installation(db, until);
+    if (installed.generation == capture_generation::none) co_return std::string();
+    query find_newest(capture_queries_for(installed.generation).newest_queued, stream, through);
     const result newest = co_await ask(db, std::move(find_newest.allow_prepare()), until);
     co_return newest.one<std::string>();
 }
@@ -146,14 +147,14 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
-    const capture_objects objects = co_await read_capture_objects(db, until);
-    generation_ = objects.generation;
-    const bool may_write = objects.is_writable && !is_read_only_;
+    const capture_installation installed = co_await read_capture_installation(db, until);
+    generation_ = installed.generation;
+    const bool may_write = installed.is_writable && !is_read_only_;
     has_captures_ = may_write && generation_ != capture_generation::none;
     std::string stamp;
     if (generation_ == capture_generation::current) {
         if (may_write) co_await check_grown_streams(db);
-        if (may_write && objects.may_check_queue) co_await check_queue(db);
+        if (may_write && installed.may_check_queue) co_await check_queue(db);
         until = clock::now() + relay_inspection_timeout;
         query read_stamp("SELECT streamld.capture_stamp()");
         read_stamp.allow_prepare();

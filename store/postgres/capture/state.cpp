@@ -4,7 +4,7 @@
 
 namespace streamld::store::postgres {
 
-const char* const find_capture_objects = R"(
+const char* const find_capture_installation = R"(
     SELECT
         CASE
             WHEN EXISTS (SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('streamld.capture_state') AND attname = 'conditions') THEN 3
@@ -62,7 +62,8 @@ capture_report parse_capture_status(const result& rows, capture_generation gener
 }
 
 void report_captures(blocking_connection& db, store_observer& observer) {
-    const auto generation = db.ask(find_capture_objects).one<capture_objects>().generation;
+    const auto generation =
+        db.ask(find_capture_installation).one<capture_installation>().generation;
     if (generation == capture_generation::none) return;
     try {
         std::vector<query> pipeline =

@@ -7,14 +7,14 @@
 
 namespace streamld::store::postgres {
 
-/// The result of find_capture_objects.
-struct capture_objects {
+/// The result of find_capture_installation.
+struct capture_installation {
     capture_generation generation = capture_generation::none;
     bool is_writable = false;     // The server accepts writes.
     bool may_check_queue = false; // The role can call capture_check_queue().
 };
 
-extern const char* const find_capture_objects;
+extern const char* const find_capture_installation;
 
 /// The result of find_capture_updates, which requires the current generation.
 struct capture_updates {

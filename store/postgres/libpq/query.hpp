@@ -74,6 +74,8 @@ public:
     void add(bool flag);              // boolean
     void add(std::size_t limit);      // int8
 
+    void add(const char* text) { add(std::string_view(text)); }
+
     void add(bytea value) { add(value.bytes); }
 
     template <class T>

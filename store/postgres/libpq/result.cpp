@@ -83,7 +83,7 @@ void result::refuse(const call_site& site, const std::string& problem) const {
         errc::foreign,
         std::string("the statement of ") + site.function + "() at " +
             std::string(path.substr(path.rfind('/') + 1)) + ':' + std::to_string(site.line) +
-            " returns (" + names + "), but " + problem
+            " returns " + std::to_string(columns()) + " columns (" + names + "), but " + problem
     );
 }
 

@@ -26,7 +26,8 @@ enum event_column {
 };
 
 // In the rows of a page, the event's columns follow those of a bounds_row.
-constexpr int bounds_columns = boost::pfr::tuple_size_v<bounds_row>;
+constexpr int bounds_columns = 8;
+static_assert(boost::pfr::tuple_size_v<bounds_row> == bounds_columns);
 constexpr int after_event_column = bounds_columns + event_columns;
 
 /// Copies a page's texts into one piece of memory that the page owns.

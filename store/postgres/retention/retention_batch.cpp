@@ -116,7 +116,7 @@ auto action_columns(const std::vector<retention_action>& actions) {
 }
 
 /// A transaction, and the indexes of the statements that return rows. An omitted statement has the
-/// index 0.
+/// index of BEGIN, which is 0.
 struct batch_pipeline {
     std::vector<query> statements;
     std::size_t skipped = 0;
@@ -183,7 +183,7 @@ std::vector<retention_result> report_batch(
     std::vector<result> rows,
     const std::vector<retention_action>& actions
 ) {
-    rows.front() = result(); // For the omitted statements.
+    rows.front() = result(); // Unlike the result of BEGIN, this fits every row type.
     std::vector<retention_result> results(actions.size());
     for (const std::size_t i : rows.at(pipeline.skipped).all<std::size_t>())
         results.at(i).is_skipped = true;
@@ -232,7 +232,7 @@ trim_stream(connection& db, const commit_hooks& hooks, trim_request request, dea
     }
     const std::size_t trim_index = pipeline.size();
     pipeline.emplace_back(
-        select_stream_from(
+        select_stream_from_call(
             ", s.status, s.removed", "streamld.trim_stream($1, $2, $3, $4, $5, $6, $7)"
         ),
         request.stream,

@@ -98,6 +98,14 @@ BOOST_AUTO_TEST_CASE(each_argument_has_the_sql_type_of_its_cpp_type) {
     BOOST_TEST(type_of(std::vector<std::optional<std::int32_t>>(1)) == "integer[]");
 }
 
+BOOST_AUTO_TEST_CASE(array_of_literals_has_their_text) {
+    postgres_session session;
+
+    const result row = session.ask(query("SELECT ($1)[1]", std::vector<const char*>{"text"}));
+
+    BOOST_TEST(row.one<std::string>() == "text");
+}
+
 BOOST_AUTO_TEST_CASE(limit_that_exceeds_bigint_becomes_the_greatest_one) {
     postgres_session session;
 
@@ -172,7 +180,9 @@ BOOST_AUTO_TEST_CASE(wrong_columns_give_an_error_that_names_the_statement_even_w
         too_many.starts_with("the statement of list_owners() at postgres_query.cpp:"), too_many
     );
     BOOST_TEST(
-        too_many.ends_with(" returns (name, is_active, age), but its row type has 2 columns"),
+        too_many.ends_with(
+            " returns 3 columns (name, is_active, age), but its row type has 2 columns"
+        ),
         too_many
     );
     BOOST_TEST(refusal_for("''").ends_with("its row type has 2 columns"));
