@@ -61,10 +61,9 @@ describe("the Debian package", () => {
     const save = (name, text) => writeFile(join(folder, "production", name), text);
     await mkdir(join(folder, "production"));
     for (const file of ["go_to_production.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
-    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "checks", "backup", "restore"])
+    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "checks", "schedule", "backup", "restore", "adopt"])
       await save(name, namedBlock(guide, name));
     await save("doctor", `${namedBlock(guide, "doctor").trim()} --ca /etc/ssl/streamld/fullchain.pem`);
-    await save("check.sh", namedBlock("docs/guides/live-chart.md", "check"));
 
     const facts = await runOk(machine, folder, "/srv/go_to_production.sh");
 
@@ -72,10 +71,13 @@ describe("the Debian package", () => {
       "page: 200",
       "visitor publishes: 401",
       "visitor reads another stream: 401",
-      ...["/metrics", "//metrics", "/%6detrics", "/a/../metrics"].map((path) => `${path}: 404`),
-      "local metrics: 200",
+      ...["/metrics", "//metrics", "/%6detrics", "/a/../metrics"].map((path) => `${path} for a user: 403`),
+      "metrics for a visitor: 401",
+      "metrics for the operator: 200",
       'rule: "age":2678400',
       'notes: "before the backup" "after the restore"',
+      "restore from a directory of root: Permission denied",
+      'notes on a new server: "before the backup"',
       "SSE while stopped: 200",
       "publish while stopped: 502",
     ]);

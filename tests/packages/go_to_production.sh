@@ -22,26 +22,38 @@ visit() { curl -sS --path-as-is --cacert /etc/ssl/streamld/fullchain.pem "${@:2}
 status() { visit "$@" -o /dev/null -w '%{http_code}\n'; }
 token() { cut -d' ' -f1 "/etc/streamld/$1.token"; }
 
-run install tokens configure certificate nginx
-cp production/check.sh /etc/streamld/
-run checks
+run install tokens
+streamld token make --subscribe 'status.*' | tee /etc/streamld/user.token >>/etc/streamld/tokens
+run configure certificate nginx checks schedule
 cron
 until [[ $(visit '/streams/status.checks/events?after=0&wait=30') == *'"website"'* ]]; do ((SECONDS < 240)); done
 echo "page: $(status /examples/status.html)"
 echo "visitor publishes: $(status /streams/status.checks/events --json 1)"
 echo "visitor reads another stream: $(status /streams/orders/events)"
-for path in /metrics //metrics /%6detrics /a/../metrics; do echo "$path: $(status "$path" --oauth2-bearer "$(token admin)")"; done
-echo "local metrics: $(curl -s -o /dev/null -w '%{http_code}' --oauth2-bearer "$(token admin)" http://127.0.0.1:8080/metrics)"
+for path in /metrics //metrics /%6detrics /a/../metrics; do
+    echo "$path for a user: $(status "$path" --oauth2-bearer "$(token user)")"
+done
+echo "metrics for a visitor: $(status /metrics)"
+echo "metrics for the operator: $(status /metrics --oauth2-bearer "$(token admin)")"
 echo "rule: $(visit /streams/status.checks/retention | grep -o '"age":[0-9]*')"
 
 publish() { visit /streams/status.notes/events -f -o /dev/null --oauth2-bearer "$(token checks)" --json "$1"; }
+notes() { visit '/streams/status.notes/events?format=payload' -H 'Accept: application/x-ndjson' | paste -sd' '; }
 publish '"before the backup"'
 run backup
 publish '"after the backup"'
 run restore
 publish '"after the restore"'
-echo "notes: $(visit '/streams/status.notes/events?format=payload' -H 'Accept: application/x-ndjson' | paste -sd' ')"
+echo "notes: $(notes)"
 run doctor
+
+# The server is lost, and root copies the two directories back.
+systemctl stop streamld
+rm /var/lib/streamld/*
+chown -R root:root /etc/streamld /var/backups/streamld
+echo "restore from a directory of root: $(run restore 2>&1 | grep -o 'Permission denied')"
+run adopt restore
+echo "notes on a new server: $(notes)"
 
 systemctl stop streamld
 echo "SSE while stopped: $(status /streams/status.checks/events -H 'Accept: text/event-stream')"

@@ -18,8 +18,10 @@ namespace streamld::store::sqlite {
 namespace {
 
 void require_readable_file(const std::string& path) {
-    std::error_code ignored;
-    const auto status = std::filesystem::status(path, ignored);
+    std::error_code failure;
+    const auto status = std::filesystem::status(path, failure);
+    if (!std::filesystem::status_known(status))
+        throw error(errc::unavailable, path + " cannot be read: " + failure.message());
     if (!std::filesystem::exists(status)) throw error(errc::foreign, path + " does not exist");
     if (std::filesystem::is_directory(status))
         throw error(errc::foreign, path + " is a directory; specify the file in it");
