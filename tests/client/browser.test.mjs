@@ -201,6 +201,15 @@ describe("in a browser, the client", () => {
     });
   }
 
+  it("needs only client.js beside each served module, so that a site can copy just those that it uses", async (t) => {
+    const gateway = await startGateway(t);
+
+    for (const name of ["collection", "store", "chart"]) {
+      const text = await (await fetch(`${gateway.base}/streamld/${name}.js`)).text();
+      assert.deepEqual([...new Set(text.match(/(?<=from ?")\.[^"]+/g))], ["./client.js"], name);
+    }
+  });
+
   it("opens one WebSocket for a list and a table from the served modules", async (t) => {
     const gateway = await startGateway(t);
     for (const stream of ["list", "table"]) await publish(gateway, stream, 1, { query: "?key=k" });

@@ -51,15 +51,12 @@ export async function buildForRequire() {
   await buildExtras("cjs", ".cjs");
 }
 
-/** The gateway serves the client as client.js. The collection imports store.js, so that they share `pageClient`. */
+/** The gateway serves the client as client.js. The other modules import only that one, because sites copy just what they use. */
 async function buildServedExtras() {
   const served = {
     name: "served",
     setup({ onResolve }) {
-      onResolve({ filter: /^\.\/(index|store)\.js$/ }, ({ path }) => ({
-        path: path.replace("index", "client"),
-        external: true,
-      }));
+      onResolve({ filter: /^\.\/index\.js$/ }, () => ({ path: "./client.js", external: true }));
     },
   };
   const entryPoints = { "served/store": "src/store.ts", "served/collection": "src/collection.ts" };

@@ -84,18 +84,22 @@ export interface StreamStore<Payload = unknown> {
   publish(payload: Payload, options?: PublishOptions): Promise<Published>;
 }
 
-let ofPage: Required<Client> | undefined;
+// The gateway's collection.js has its own copy of this code, so the copies keep the client on `createClient`.
+const pageClientKey = Symbol.for("streamld.pageClient");
+const shared = createClient as { [pageClientKey]?: Required<Client> };
 
 /**
  * Returns the default client, which stores, collections and hooks use if they have no `client` option. Close it when
  * the user logs in or out without a page load. The next call then returns a new client.
  */
 export function pageClient(): Required<Client> {
-  if (!ofPage || ofPage.status.state === "closed") {
-    ofPage?.close(); // A rejected cookie may have closed only one of its connections.
-    ofPage = createClient();
+  let client = shared[pageClientKey];
+  if (!client || client.status.state === "closed") {
+    client?.close(); // A rejected cookie may have closed only one of its connections.
+    client = createClient();
+    shared[pageClientKey] = client;
   }
-  return ofPage;
+  return client;
 }
 
 /** Creates a list of a stream's newest events that stays up to date. */
