@@ -92,7 +92,7 @@ describe("the server restarts", { concurrency: true }, () => {
       assert.ok(red.headers["retry-after"]);
       assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
       await until(() => Date.now() - stopped > away, "the time that it is away");
-      assert.ok(load.refusals.length > 0, "publishers were refused");
+      await until(() => load.refusals.length > 0, "a refused publish");
       const before = load.count;
 
       await server.start();
