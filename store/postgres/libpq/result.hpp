@@ -86,7 +86,8 @@ public:
     /// Throws unless the columns fit the row type.
     template <class Row>
     void check(const call_site& site) const {
-        static const std::vector<column_kind> kinds = kinds_of<Row>();
+        // Never destroyed, because the engine's thread can still run while the program exits.
+        static const auto& kinds = *new std::vector<column_kind>(kinds_of<Row>());
         if (raw_) check_columns(kinds, site);
     }
 

@@ -107,6 +107,7 @@ describe("query plans", { concurrency: true }, () => {
     );
 
     assert.deepEqual(scans.sort(), [
+      "pattern_consumers.cpp: SCAN streamld_pattern_consumer", // Only when an administrator sets a rule with a guard.
       "reader.cpp: SCAN c", // All consumers.
       "reader.cpp: SCAN chain", // The staged events of one stream.
       "reader.cpp: SCAN chain",
