@@ -3,17 +3,28 @@
 // many streams appends to streamld_staged_event instead. A stream's staged events are linked from
 // newest to oldest, and a later merge moves them all at once. A merge only unlinks the staged rows,
 // because deleting them would dirty one page each; they are deleted from the front of the table.
+//
+// A SQL publish, an import, a retry and a trim of staged events merge the stream first, so that
+// they need to know only one table. If a user has a trigger on one of the store's tables, each
+// publish is written alone, and staging never starts. The trigger could publish, and make the
+// writer's cached heads wrong.
+//
 // The functions run in the caller's transaction, on the connection's thread.
 
 #include "store/sqlite/staged_copies.hpp"
 
 namespace streamld::store::sqlite {
 
-/// The limits of staging; docs/development/storage.md gives the reasons.
+/// Staging starts if a commit has this many streams, and the stream had an event within
+/// staged_seconds_max. Otherwise, writing an event twice saves nothing.
 inline constexpr std::size_t staged_group_streams_min = 4;
-inline constexpr std::int64_t staged_commit_events_max = 16; // Of one stream.
-inline constexpr std::int64_t staged_stream_events_max = 128;
+/// A commit's writes to a stream that exceed one of these two limits fill their own pages.
+inline constexpr std::int64_t staged_commit_events_max = 16;
 inline constexpr std::size_t staged_payload_bytes_max = 2048;
+/// This bounds the work of a read and of a merge.
+inline constexpr std::int64_t staged_stream_events_max = 128;
+/// If the table has more or older rows, each commit merges the streams at its front, and so does an
+/// idle writer. That spreads the work over many commits, and removes the rows of deleted streams.
 inline constexpr std::int64_t staged_rows_target = 65536;
 inline constexpr std::int64_t staged_seconds_max = 10;
 inline constexpr std::size_t staged_copies_bytes_max = std::size_t{32} << 20; // Of all streams.

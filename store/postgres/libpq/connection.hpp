@@ -4,7 +4,8 @@
 // One connection to Postgres, driven by libpq without blocking. It belongs to one loop on one
 // thread and is used by one coroutine at a time. Queries use libpq's pipeline mode, so those
 // that are sent together cost one round trip. Correctness depends on no session state, so the
-// connection works through a transaction pooler. It prepares no statements there.
+// connection works through a transaction pooler. It prepares no statements there. If a session
+// loses a prepared statement anyway, the connection repeats the transaction without it.
 
 #include "store/engine.hpp"
 #include "store/postgres/libpq/connector.hpp"

@@ -6,7 +6,9 @@
 //  - The last few connections are reserved for the workloads that have none.
 //  - Writes can block indefinitely, so they leave one open connection to the reads, unless the
 //    server allows only one.
-//  - An overdue connection or a stalled login counts until its session has ended.
+//  - An overdue connection or a stalled login counts until its session has ended: until the server
+//    responds, or its time limit must have ended the statement. A commit has no limit, so
+//    health_checks asks the server every second whether one of the role's is still running.
 //
 // After a failed attempt to connect, the next ones fail at once for a short time. Single thread.
 
