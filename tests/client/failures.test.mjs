@@ -138,18 +138,22 @@ describe("behind a proxy that responds with error pages", () => {
       publishMany: (client, stream) => client.publishMany([{ stream, payload: "own" }]),
       publishEach: (client, stream) => client.publishEach(stream, ["own"]),
     };
+    const subscribeToNewEvents = (client, stream) => {
+      const seen = [];
+      const onEvent = ({ payload }) => seen.push(payload);
+      client.subscribe(stream, { onEvent });
+      client.subscribe(stream, { last: 0, onEvent });
+      client.subscribeMatching(`${stream}*`, { onEvent });
+      return seen;
+    };
     for (const transport of allTransports)
       for (const [method, send] of Object.entries(methods))
         it(`with ${method} over ${transport}, even if the subscription needs several attempts`, async (t) => {
           const stream = `own-${transport}-${method}`;
           const { front, client } = await connectThroughProxy(t, transport);
           Object.assign(front, { status: 429, affects: (request) => request.method === "GET" && front.refusals < 4 });
-          const seen = [];
-          const onEvent = ({ payload }) => seen.push(payload);
 
-          client.subscribe(stream, { onEvent });
-          client.subscribe(stream, { last: 0, onEvent });
-          client.subscribeMatching(`${stream}*`, { onEvent });
+          const seen = subscribeToNewEvents(client, stream);
           await send(client, stream);
 
           await until(() => `${seen}` === "own,own,own", "the event in all subscriptions");
@@ -163,21 +167,22 @@ describe("behind a proxy that responds with error pages", () => {
       await failure;
     });
 
-    it("and publishes after 20 seconds if the subscription cannot start", async (t) => {
-      const { front, client } = await connectThroughProxy(t, "sse");
-      const clock = new Clock(t);
-      await publish(gateway, "stuck", 1);
-      Object.assign(front, { status: 429, affects: ({ method }) => method === "GET" });
-      const reader = record(client, "stuck");
-      const published = client.publish("stuck", 2);
-      await until(() => front.refusals > 1, "a retry");
+    // This takes real time, because the gateway's clock determines where a late subscription starts.
+    describe("and publishes after 20 seconds if the subscription cannot start", { concurrency: true }, () => {
+      for (const transport of allTransports)
+        for (const [method, send] of Object.entries(methods))
+          it(`with ${method} over ${transport}`, async (t) => {
+            const stream = `late-${transport}-${method}-stream`;
+            const { front, client } = await connectThroughProxy(t, transport);
+            await client.publish(stream, "earlier");
+            Object.assign(front, { status: 429, affects: (request) => request.method === "GET" });
+            const seen = subscribeToNewEvents(client, stream);
 
-      clock.advance(20_000);
-      await within(published, "the publish");
-      front.status = 0;
+            await within(send(client, stream), "the publish");
+            front.status = 0;
 
-      await reader.isIn("live");
-      assert.deepEqual(reader.numbers, [2]);
+            await until(() => `${seen}` === "own,own,own", "only that event in all subscriptions");
+          });
     });
   });
 });

@@ -51,10 +51,6 @@ export function createClient<Streams extends object = AnyStreams>(
   return new StreamldClient(options) as Client as Required<Client<Streams>>;
 }
 
-/** Returns what a publish has to wait for, so that these subscriptions receive it. */
-const hold = (readers: Reader[]) =>
-  readers[0] && Promise.all(readers.map((reader) => reader.waitForStart()));
-
 class StreamldClient implements Required<Client>, Carrier {
   readonly #settings: Settings;
   readonly #connections: ConnectionSet;
@@ -132,14 +128,14 @@ class StreamldClient implements Required<Client>, Carrier {
     this.#requireUrl();
     return publishMany(events, idempotencyKey, {
       ask: (streams, work) => this.#ask(streams, work),
-      hold: (streams) => hold(this.#startingOn(streams)),
+      hold: (streams) => this.#hold(streams),
       settings: this.#settings,
       signals: [signal, this.#over.signal],
     });
   }
 
   publishEach(stream: string, source: PublishSource, options: PublishEachOptions = {}) {
-    const started = hold(this.#startingOn([stream]));
+    const started = this.#hold([stream]);
     const publish = async (http: Http) => {
       await started;
       return publishEach(http, stream, source, options, this.#over.signal);
@@ -275,9 +271,10 @@ class StreamldClient implements Required<Client>, Carrier {
     }
   }
 
-  /** The subscriptions that could miss a publish to one of these streams. */
-  #startingOn(streams: readonly string[]): Reader[] {
-    return [...this.#readers].filter((reader) => reader.couldMiss(streams));
+  /** Returns what a publish to these streams has to wait for, so that the earlier subscriptions receive it. */
+  #hold(streams: readonly string[]): Promise<unknown> | undefined {
+    const starting = [...this.#readers].filter((reader) => reader.couldMiss(streams));
+    return starting[0] && Promise.all(starting.map((reader) => reader.waitForStart()));
   }
 
   #newKey(): string {
@@ -293,15 +290,11 @@ class StreamldClient implements Required<Client>, Carrier {
     const end = close && { close };
     // A replayed publish would not tie the key to the new connection.
     const once = !rest.untilDisconnect && { idempotencyKey };
-    const starting = this.#startingOn([stream]);
-    const published = (await this.#main.requests.send(
+    return (await this.#main.requests.send(
       { "@type": "Publish", stream, payload, ...rest, ...end, ...once },
       signal,
-      hold(starting),
+      this.#hold([stream]),
     )) as Told<"Published">;
-    if (published.sequence && !published.replayed)
-      for (const reader of starting) reader.startAt(stream, published.sequence);
-    return published;
   }
 
   #tellStatus(): void {

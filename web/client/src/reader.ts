@@ -36,6 +36,11 @@ const sizeMax = 4 * 1024 * 1024;
 
 /** A publish waits at most this long for a subscription to start. That is enough to fall back to polling. */
 const startTimeoutMs = 20_000;
+/**
+ * The start of a subscription for new events, counted from that timeout. It lies between the call to subscribe and the
+ * publish, with margins for a slow request and for the clock of the database.
+ */
+const lateStart = { since: "-15s" };
 
 /** Who connects subscriptions. */
 export interface Carrier {
@@ -81,7 +86,7 @@ export abstract class Reader<Position = unknown> {
   readonly #over = deferred<void>();
   readonly #started = deferred<void>();
   #hold: Promise<void> | undefined;
-  readonly #begunAt = Date.now();
+  #begunAt = Date.now();
   #gap: GapSignal | undefined;
   #losses: Incomplete;
   #queue: Entry<Position>[] = [];
@@ -147,22 +152,17 @@ export abstract class Reader<Position = unknown> {
     this.#hold ??= withTimeout(
       startTimeoutMs,
       () => this.#started.promise,
-      () => {},
+      () => this.#fixStart(),
     );
     return this.#hold;
   }
 
-  /** A publish has stopped waiting for this subscription. If that is for new events, it must start with this one. */
-  startAt(stream: string, sequence: number): void {
-    if (
-      stream !== this.topic ||
-      this.wasAccepted ||
-      this.state === "closed" ||
-      !isFromNow(this.progress.start)
-    )
-      return;
+  /** The publishes no longer wait, so the start must not depend on when the gateway accepts the subscription. */
+  #fixStart(): void {
+    if (this.wasAccepted || this.state !== "connecting" || !isFromNow(this.progress.start)) return;
     this.#carrier.leave(this);
-    this.progress = begin({ after: sequence - 1 });
+    this.progress = begin(lateStart);
+    this.#begunAt = Date.now();
     this.#carrier.enter(this);
   }
 

@@ -109,8 +109,8 @@ export function catchUp(progress: Progress, cursor: number): Progress {
   return progress.isAccepted ? { ...advance(progress, head), state: "live" } : progress;
 }
 
-export const isFromNow = (start: Start): boolean =>
-  Object.values(start).every((value) => value === undefined);
+export const isFromNow = ({ last, ...start }: Start): boolean =>
+  !last && Object.values(start).every((value) => value === undefined);
 
 /** From now on means from when it was asked for: once that is sent, it is too late for another one. */
 export function canAskAlong({ cursor, start }: Progress, peer: Progress): boolean {
