@@ -1,6 +1,7 @@
 #include "api/durable/appending.hpp"
 
 #include "api/durable/append_queues.hpp"
+#include "api/exchange/revocation_wait.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
@@ -116,11 +117,19 @@ boost::asio::awaitable<net::response> submit_append(exchange& request, append_or
     for (const auto& event : own->order.append.events)
         own->payload_bytes += event.payload.size();
     own->home = co_await boost::asio::this_coro::executor;
-    if (!slot.exceeds_limit()) {
-        queue_entry entry(request, own);
-        co_await entry.wait();
-        if (!own->answer && std::chrono::steady_clock::now() < slot.deadline())
-            co_await commit_group(request);
+    const auto has_time = [&] { return std::chrono::steady_clock::now() < slot.deadline(); };
+    for (const bool has_room = !slot.exceeds_limit(); has_room && !own->answer && has_time();) {
+        {
+            queue_entry entry(request, own);
+            co_await entry.wait();
+            if (!own->answer && has_time()) co_await commit_group(request);
+        }
+        if (!own->order.awaits_revocations) continue;
+        // The append waits outside the queue, so that it does not delay those of static tokens.
+        co_await wait_for_revocations(request.shard, own->order.rights);
+        own->order.awaits_revocations = false;
+        own->order.denial.reset();
+        own->answer.reset();
     }
     if (!own->answer) own->answer = store_error_response(store::errc::busy);
     if (is_publish) slot.record(own->answer->problem.empty(), own->answer->status >= 500);

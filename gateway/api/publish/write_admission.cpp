@@ -180,6 +180,7 @@ boost::asio::awaitable<std::optional<store::offset_t>> write_admission::append_g
             own.admit(member->append, {}, member->verdict);
         } catch (const problem& denial) {
             member->denial = std::make_unique<problem>(denial);
+            member->awaits_revocations = denial.status() == revocations_unavailable().status();
         }
     }
     auto change = combine();

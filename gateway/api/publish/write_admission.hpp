@@ -30,6 +30,7 @@ struct grouped_write {
     access rights; // The default is for the gateway's own writes, which need no permission.
     schema_verdict verdict;
     std::unique_ptr<problem> denial;
+    bool awaits_revocations = false; // The denial ends when wait_for_revocations() returns.
 };
 
 /// All members can throw problem or store::error, both in the call and in the wait.

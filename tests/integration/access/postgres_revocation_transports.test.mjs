@@ -1,7 +1,7 @@
 // engines: postgres
 // builds: release
 //
-// A user who is revoked during an outage can neither read nor write, on any transport.
+// A user who is revoked during an outage can neither read nor write, on any transport. Other users wait.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { describe, test } from "node:test";
 import { json } from "../../support/durable.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish } from "../../support/http.mjs";
-import { psqlOk, withParts } from "../../support/postgres.mjs";
+import { psqlOk, withParts, withSql } from "../../support/postgres.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { CutProxy } from "../../support/proxy.mjs";
 import { accepts, asUser, rejects, revoke, startRevokingGateway, withHeaders } from "../../support/revocations.mjs";
@@ -213,4 +213,23 @@ describe("no read or write succeeds for a user who is revoked during an outage",
       assert.deepEqual(await attemptAsOther(), namesOf([...ways, ...liveWays]));
       await gateway.stop();
     });
+});
+
+test("a write waits if the lease of the revocations ends while a table is locked", async (t) => {
+  const gateway = await startRevokingGateway(t, { args: ["--durable-streams", "/ds"] });
+  await accepts(gateway, asUser("valid"));
+  await publish(gateway, stream, ["private"]);
+  const writes = ways.filter(([name]) => name.includes("late body"));
+  const attemptAll = await prepare(gateway, "valid", writes);
+
+  await withSql(gateway.store, async (session) => {
+    await session.run("BEGIN; LOCK TABLE streamld.stream");
+    const successes = attemptAll();
+    // The lease lasts one second, so this needs real time.
+    const later = Date.now() + 1500;
+    await until(() => Date.now() > later, "the end of the lease");
+    await session.run("COMMIT");
+
+    assert.deepEqual(await successes, namesOf(writes));
+  });
 });
