@@ -58,7 +58,8 @@ export class CutProxy {
   }
 
   release() {
-    for (const { client, upstream } of this.#pairs) upstream.pipe(client);
+    // A connection that was opened meanwhile is not held, and a second pipe would duplicate its bytes.
+    for (const { client, upstream } of this.#pairs) upstream.unpipe(client).pipe(client);
   }
 
   get open() {
