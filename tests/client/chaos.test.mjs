@@ -1,9 +1,10 @@
 // engines: sqlite
 // builds: release
-// load: light
+// load: alone
 //
 // After a seeded mix of faults, every view is correct and every publish is stored once. STREAMLD_SEED chooses the first
-// seed, and STREAMLD_SEEDS their number.
+// seed, and STREAMLD_SEEDS their number. The runs keep one core busy, and their tokens last only three seconds, so the file
+// runs alone.
 
 import { env } from "node:process";
 import { describe, it } from "node:test";

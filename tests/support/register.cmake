@@ -14,7 +14,7 @@ set(valid_http2 yes)
 # The presets give ctest 27 slots, and a normal test takes four. Six tests therefore work at a time, which keeps two
 # cores busy, and tests that wait fill the remaining slots. Tests with a higher cost start first.
 set(scheduling_idle PROCESSORS 1 COST 300)
-set(scheduling_light PROCESSORS 2 COST 100)
+set(scheduling_light PROCESSORS 3 COST 100)
 set(scheduling_normal PROCESSORS 4)
 set(scheduling_long PROCESSORS 4 COST 200)
 set(scheduling_alone PROCESSORS 4 RUN_SERIAL TRUE)
