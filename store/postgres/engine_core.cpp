@@ -92,6 +92,7 @@ void engine_core::close_parts() {
     captures.close();
     changes.close();
     sweeps.close();
+    connections.cancel_logins();
 }
 
 commit_hooks engine_core::make_hooks(bool is_in_order) {

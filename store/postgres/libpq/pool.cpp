@@ -15,19 +15,15 @@ using std::chrono::milliseconds;
 constexpr std::size_t reserved_connections_max = 4;
 constexpr std::size_t idle_connections_min = 2; // The server may be full when they are needed.
 
-// How long connecting is not tried again after it has failed.
-constexpr milliseconds connect_pause_min{100};
-constexpr milliseconds connect_pause_max{500}; // Adds to the duration of a failover.
-constexpr milliseconds full_server_pause_max{2000};
-
 constexpr milliseconds renewal_pause_min{500};
 constexpr milliseconds renewal_pause_max{8000};
 
-// How often a waiter checks whether an overdue connection is answered, or a full server has room.
+// How often a waiter checks whether an overdue connection is answered, or a login may start.
 constexpr milliseconds recheck_interval{100};
 
-// An attempt to connect that times out sooner than this says nothing about the database.
-constexpr milliseconds significant_timeout{1000};
+// If the server does not answer logins, it counts as down once its connections are silent this
+// long.
+constexpr milliseconds silence_max{1500};
 
 /// The others must not wait for the watcher, because they are the watcher or coordinate with it.
 bool needs_admission(workload kind) noexcept {
@@ -64,6 +60,8 @@ public:
         queue_->erase(own_);
     }
 
+    [[nodiscard]] waiter& operator*() const noexcept { return *own_; }
+
     [[nodiscard]] waiter* operator->() const noexcept { return &*own_; }
 
 private:
@@ -72,36 +70,24 @@ private:
 };
 
 pool::pool(asio::any_io_executor loop, const dsn& where, pool_limits limits)
-    : loop_(std::move(loop)), where_(where), limits_(limits) {}
+    : loop_(std::move(loop)), logins_(loop_, where), limits_(limits) {}
 
 pool::~pool() {
     *self_ = nullptr;
 }
 
 asio::awaitable<lease> pool::acquire(workload kind, deadline_t deadline) {
-    const auto now = clock::now();
-    const deadline_t wait_until = deadline > now ? deadline - (deadline - now) / 10 : deadline;
     close_expired();
-    for (;;) {
-        lease granted = state_of(kind).queue->empty() ? try_grant(kind) : lease();
-        if (!granted) granted = co_await wait_for_grant(kind, wait_until);
-        entry& own = granted.entry_;
-        const bool must_open = !own.db;
-        try {
-            if (must_open) own.db = co_await open(deadline);
-        } catch (const postgres_fault& fault) {
-            if (!fault.is_full_server() || !must_share()) throw;
-            continue;
-        }
-        if (admit_ && needs_admission(kind)) {
-            co_await admit_(kind, deadline, own.is_new);
-            own.is_new = false;
-        }
-        if (must_open && is_write(kind) && !leaves_reader(idle_.size(), in_use_ - 1)) continue;
-        own.is_working = true;
-        ++(is_write(kind) ? writing_ : reading_);
-        co_return granted;
+    lease granted = state_of(kind).queue->empty() ? try_grant(kind) : lease();
+    if (!granted) granted = co_await wait_for_grant(kind, deadline);
+    if (admit_ && needs_admission(kind)) {
+        // The admission can wait for the watcher, which must not wait for this connection in turn.
+        set_working(granted.entry_, false);
+        co_await admit_(kind, deadline, granted.entry_.is_new);
+        granted.entry_.is_new = false;
+        set_working(granted.entry_, true);
     }
+    co_return granted;
 }
 
 // ---------------------------------------------------------------- scheduling
@@ -131,37 +117,36 @@ std::size_t pool::limit_of(workload kind) const noexcept {
     return 5;
 }
 
-/// True while the server refuses more connections, and the pool has one that will become free.
-bool pool::must_share() const noexcept {
-    return connect_fault_ && connect_fault_->is_full_server() && clock::now() < next_connect_ &&
-           reading_ + writing_ + idle_.size() > 0;
+/// Whether a workload that has `own` of `all` connections may have another one.
+bool pool::is_within_limits(workload kind, std::size_t own, std::size_t all) const noexcept {
+    const std::size_t reserved =
+        own == 0 ? 0 : std::min(limits_.connections_max / 4, reserved_connections_max);
+    return own < limit_of(kind) && all + reserved < limits_.connections_max;
 }
 
-bool pool::may_open() const noexcept {
-    return in_use_ + idle_.size() < limits_.connections_max && !must_share();
+/// The last idle connection stays available for other work, because a login can be slow.
+bool pool::may_take_idle(workload kind) noexcept {
+    if (idle_.size() != 1) return !idle_.empty();
+    const bool is_full = in_use_ + 1 >= limits_.connections_max;
+    if (is_write(kind)) return reading_ > 0 || (in_use_ == 0 && (is_full || logins_.are_failing()));
+    if (kind != workload::history) return true;
+    return state_of(kind).in_use == 0 || is_full || logins_.are_refused();
 }
 
-/// Whether a write may have a connection, given the numbers of the other connections.
-bool pool::leaves_reader(std::size_t idle, std::size_t in_use) const noexcept {
-    return idle + reading_ > 0 || (in_use == 0 && !may_open());
-}
-
-/// The lease is empty if the workload must wait. It has no connection if the caller must open one.
+/// The lease is empty if the workload must wait.
 lease pool::try_grant(workload kind) noexcept {
     workload_state& state = state_of(kind);
-    const std::size_t reserved =
-        state.in_use == 0 ? 0 : std::min(limits_.connections_max / 4, reserved_connections_max);
     lease granted;
-    if (state.in_use >= limit_of(kind) || in_use_ + reserved >= limits_.connections_max)
-        return granted;
-    granted.entry_ = take_idle(kind);
-    if (!granted.entry_.db && !may_open()) return granted;
+    if (is_within_limits(kind, state.in_use, in_use_)) granted.entry_ = take_idle(kind);
+    if (!granted.entry_.db) return granted;
     granted.owner_ = self_;
     granted.entry_.kind = kind;
-    granted.entry_.generation = generation_;
+    if (reading_ + writing_ == 0) silent_since_ = clock::now();
+    set_working(granted.entry_, true);
     state.last_turn = ++turns_;
     ++state.in_use;
-    open_ = ++in_use_ + idle_.size();
+    ++in_use_;
+    open_ = limits_.connections_max - room();
     return granted;
 }
 
@@ -174,7 +159,7 @@ pool::entry pool::take_idle(workload kind) noexcept {
     const auto fitness = [&](const entry& idle) {
         return std::tuple(has_same_limits(idle), idle.kind == kind, idle.returned_at);
     };
-    while (!idle_.empty() && (!is_write(kind) || leaves_reader(idle_.size() - 1, in_use_))) {
+    while (may_take_idle(kind)) {
         const auto best = std::ranges::max_element(idle_, {}, fitness);
         entry taken = std::move(*best);
         idle_.erase(best);
@@ -185,16 +170,23 @@ pool::entry pool::take_idle(workload kind) noexcept {
     return {};
 }
 
-asio::awaitable<lease> pool::wait_for_grant(workload kind, deadline_t until) {
+asio::awaitable<lease> pool::wait_for_grant(workload kind, deadline_t deadline) {
     const queue_place own(state_of(kind).queue, loop_);
-    while (!own->granted) {
-        if (clock::now() >= until)
-            throw error(errc::busy, "no database connection became available in time");
-        const bool must_recheck = !overdue_.empty() || connect_fault_.has_value();
-        const auto wake_at = must_recheck ? clock::now() + recheck_interval : until;
+    auto now = clock::now();
+    own->deadline = deadline;
+    own->wait_until = deadline > now ? deadline - (deadline - now) / 10 : deadline;
+    for (; !own->granted; now = clock::now()) {
         close_expired();
         grant_to_waiters();
-        if (!own->granted) co_await own->wakeup.wait(std::min(until, wake_at));
+        if (own->granted) break;
+        deadline_t wake_at = now + recheck_interval;
+        if (!own->is_logging_in()) {
+            throw_if_down(*own, kind);
+            if (now >= own->wait_until)
+                throw error(errc::busy, "no database connection became available in time");
+            wake_at = std::min(wake_at, own->wait_until);
+        }
+        co_await own->wakeup.wait(wake_at);
     }
     co_return std::move(own->granted);
 }
@@ -222,18 +214,27 @@ void pool::grant_to_waiters() noexcept {
         else
             must_wait[chosen] = true;
     }
-    open_ = in_use_ + idle_.size();
+    for (std::size_t kind = 0; kind < workloads; ++kind)
+        if (must_wait[kind]) start_logins(static_cast<workload>(kind));
+    open_ = limits_.connections_max - room();
+}
+
+void pool::set_working(entry& leased, bool is_working) noexcept {
+    if (std::exchange(leased.is_working, is_working) == is_working) return;
+    std::size_t& count = is_write(leased.kind) ? writing_ : reading_;
+    count = is_working ? count + 1 : count - 1;
 }
 
 void pool::take_back(entry returned) noexcept {
     const workload kind = returned.kind;
-    if (std::exchange(returned.is_working, false)) --(is_write(kind) ? writing_ : reading_);
+    set_working(returned, false);
     returned.returned_at = clock::now();
-    if (returned.db && returned.db->is_overdue()) {
+    if (returned.db->is_overdue()) {
         overdue_.push_back(std::move(returned));
         return;
     }
-    if (returned.db && returned.db->has_large_buffers() && !returned.large_buffers_permit) {
+    if (!returned.db->is_broken()) silent_since_ = returned.returned_at;
+    if (returned.db->has_large_buffers() && !returned.large_buffers_permit) {
         if (large_buffers_permit_.expired())
             large_buffers_permit_ = returned.large_buffers_permit = std::make_shared<bool>();
         else
@@ -284,35 +285,55 @@ void pool::renew_after(const postgres_fault& fault) noexcept {
     grant_to_waiters();
 }
 
-asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
-    const auto began = clock::now();
-    if (connect_fault_ && began < next_connect_) throw postgres_fault(*connect_fault_);
-    if (in_use_ + idle_.size() + stalled_.count() > limits_.connections_max) throw stalled_login();
-    std::unique_ptr<connection> opened;
-    try {
-        opened = co_await connection::open(loop_, where_, deadline, &stalled_);
-    } catch (const postgres_fault& fault) {
-        const bool is_timeout = clock::now() >= deadline;
-        if (!is_timeout || (deadline - began >= significant_timeout && connected_at_ < began))
-            note_failure(fault);
-        throw;
-    }
-    stalled_.clear(); // Their connections were lost, or they are about to finish.
-    connect_fault_.reset();
-    connect_pause_ = {};
-    connected_at_ = clock::now();
-    co_return opened;
+std::size_t pool::room() const noexcept {
+    return limits_.connections_max - in_use_ - idle_.size() - logins_.running();
 }
 
-void pool::note_failure(const postgres_fault& fault) noexcept {
-    const auto now = clock::now();
-    // Attempts that began together fail together, and count once.
-    if (connect_fault_ && now < next_connect_) return;
-    const milliseconds longest = fault.is_full_server() ? full_server_pause_max : connect_pause_max;
-    connect_pause_ = std::clamp(connect_pause_ * 2, connect_pause_min, longest);
-    next_connect_ = now + connect_pause_;
-    connect_fault_.emplace(fault);
-    if (!fault.is_full_server()) report_outage_();
+bool pool::may_log_in(workload kind) noexcept {
+    const workload_state& state = state_of(kind);
+    return room() > 0 &&
+           is_within_limits(kind, state.in_use + state.logging_in, in_use_ + logins_.running());
+}
+
+/// A workload has at most as many logins as waiters. Each login has the deadline of its waiter.
+void pool::start_logins(workload kind) noexcept {
+    workload_state& state = state_of(kind);
+    std::size_t waiting = 0;
+    for (waiter& next : *state.queue) {
+        if (next.granted || ++waiting <= state.logging_in || next.is_logging_in()) continue;
+        if (!may_log_in(kind) || logins_.obstacle(room())) return;
+        if (clock::now() >= next.wait_until) continue;
+        ++state.logging_in;
+        next.attempt =
+            logins_.start(next.deadline, [this, kind, generation = generation_](login& ended) {
+                end_login(ended, kind, generation);
+            });
+    }
+}
+
+void pool::end_login(login& ended, workload kind, std::uint64_t generation) {
+    --state_of(kind).logging_in;
+    if (auto opened = std::move(ended.db); opened && generation == generation_)
+        idle_.push_back({std::move(opened), kind, generation, clock::now()});
+    if (ended.starts_pause && (ended.fault->ends_connection() || !has_connection()))
+        report_outage_();
+    grant_to_waiters();
+    for (waiter& each : *state_of(kind).queue)
+        each.wakeup.notify();
+}
+
+bool pool::has_connection() const noexcept {
+    return reading_ + writing_ + idle_.size() > 0;
+}
+
+/// Throws the reason why the waiter cannot log in, unless an open connection can still serve it.
+void pool::throw_if_down(const waiter& own, workload kind) {
+    std::optional<postgres_fault> fault;
+    if (may_log_in(kind)) fault = logins_.obstacle(room());
+    if (!fault && own.attempt) fault = own.attempt->fault;
+    if (!fault) return;
+    const bool is_silent = fault->sqlstate().empty() && clock::now() >= silent_since_ + silence_max;
+    if (is_silent || !has_connection()) throw postgres_fault(*fault);
 }
 
 } // namespace streamld::store::postgres

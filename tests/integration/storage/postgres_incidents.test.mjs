@@ -54,6 +54,12 @@ function signalServer({ server, application, observer }, signal) {
 
 const heldByApplication = ({ application }) => new RegExp(`held by process ${application.backend} \\(application 'billing'`);
 
+async function reconfigure(session, change) {
+  await session.run(`ALTER SYSTEM ${change}`);
+  await session.run("SELECT pg_reload_conf()");
+}
+
+// Clients must not notice an incident that has no `problem`.
 const incidents = {
   "a locked table": {
     begin: ({ application }) => application.run("BEGIN; LOCK TABLE streamld.event"),
@@ -109,6 +115,18 @@ const incidents = {
     problem: () => ["store-unavailable", /^the store's writes keep failing: no space left/],
     servesReads: true,
   },
+  "slow logins": {
+    begin: ({ application }) => reconfigure(application, "SET post_auth_delay = 12"),
+    end: ({ application }) => reconfigure(application, "RESET post_auth_delay"),
+  },
+  "logins that get no response": {
+    begin: ({ application }) => reconfigure(application, "SET pre_auth_delay = 5"),
+    end: ({ application }) => reconfigure(application, "RESET pre_auth_delay"),
+  },
+  "refused logins": {
+    begin: ({ application }) => application.run("ALTER ROLE postgres NOLOGIN"),
+    end: ({ application }) => application.run("ALTER ROLE postgres LOGIN"),
+  },
 };
 
 async function createScene(t, incident, isPooled) {
@@ -151,11 +169,27 @@ function keepRunning(t, jobs) {
   };
 }
 
-async function survives(t, incident, scene) {
-  const { gateway, observer, countSessions } = scene;
-  const counts = [];
-  const stopCounting = keepRunning(t, [[500, () => counts.push(countClients(scene.server) - ownSessions)]]);
+async function staysAvailable(t, incident, scene) {
+  const { gateway } = scene;
+  const all = [...requests, () => call(gateway, "GET", "/readyz")];
+  const failures = [];
+  async function burst() {
+    const answers = await Promise.all(Array.from({ length: 32 }, (_, client) => all[client % all.length](gateway, client)));
+    failures.push(...answers.filter(({ status }) => status >= 300).map(({ text }) => text));
+  }
 
+  await incident.begin(scene);
+  const stopClients = keepRunning(t, [[1000, burst]]);
+  await pause(incidentSeconds * 1000);
+  await stopClients();
+  await incident.end(scene);
+
+  assert.deepEqual(failures, []);
+  assert.doesNotMatch(gateway.stderr, /keep failing/);
+}
+
+async function reportsAndRecovers(t, incident, scene) {
+  const { gateway, observer, countSessions } = scene;
   await incident.begin(scene);
   const began = Date.now();
   const clients = Array.from({ length: 30 }, (_, client) => [3000, () => requests[client % 3](gateway, client)]);
@@ -179,12 +213,18 @@ async function survives(t, incident, scene) {
   await until(async () => (await countSessions(`xact_start < '${ended}'`)) === 0, "no transaction from the incident");
   for (const request of requests) await until(async () => (await request(gateway, 1)).status < 300, "a successful request");
   await until(() => /the store has recovered/.test(gateway.stderr), "the recovery in the log");
+}
+
+async function survives(t, incident, scene) {
+  const counts = [];
+  const stopCounting = keepRunning(t, [[500, () => counts.push(countClients(scene.server) - ownSessions)]]);
+  await (incident.problem ? reportsAndRecovers : staysAvailable)(t, incident, scene);
   await stopCounting();
   // A session ends a moment after its connection was closed, so only two counts in a row prove an excess.
   const most = Math.max(...counts.slice(1).map((count, i) => Math.min(count, counts[i])));
   assert.ok(most <= documentedConnections, `${most} sessions`);
   t.diagnostic(`at most ${most} sessions`);
-  await gateway.stop();
+  await scene.gateway.stop();
 }
 
 const options = { concurrency: true, skip: needsCommand(pgbouncer, "--version") };

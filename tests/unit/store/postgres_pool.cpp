@@ -49,19 +49,13 @@ public:
         return loop.await(connections.acquire(workload::history, deadline));
     }
 
-    /// Takes as many connections as the workload can get without waiting.
-    std::vector<lease> take_all(workload kind) {
+    /// Takes `count` connections, and checks that the workload gets no further one.
+    std::vector<lease> take_all(workload kind, std::size_t count) {
         std::vector<lease> taken;
-        for (;;) {
-            try {
-                // A deadline in the past refuses to wait, and so does connecting.
-                taken.push_back(loop.await(connections.acquire(kind, steady_clock::now())));
-            } catch (const postgres_fault&) {
-                taken.push_back(loop.await(connections.acquire(kind, soon())));
-            } catch (const error&) {
-                return taken;
-            }
-        }
+        while (taken.size() < count)
+            taken.push_back(loop.await(connections.acquire(kind, soon())));
+        BOOST_CHECK_THROW(loop.await(connections.acquire(kind, within(milliseconds(200)))), error);
+        return taken;
     }
 
     errc fault_of_acquire(streamld::store::deadline_t deadline = soon()) {
@@ -253,29 +247,37 @@ BOOST_AUTO_TEST_CASE(workloads_take_turns) {
 BOOST_AUTO_TEST_CASE(one_workload_leaves_connections_for_the_others) {
     pool_of eight(8);
 
-    const auto history = eight.take_all(workload::history);
-    const auto live = eight.take_all(workload::live);
-    const auto watch = eight.take_all(workload::watch);
+    const auto history = eight.take_all(workload::history, 6);
+    const auto live = eight.take_all(workload::live, 1);
+    const auto watch = eight.take_all(workload::watch, 1);
 
-    BOOST_TEST(history.size() == 6U);
-    BOOST_TEST(live.size() == 1U);
-    BOOST_TEST(watch.size() == 1U);
+    BOOST_TEST(eight.connections.open_connections() == 8U);
 }
 
 BOOST_AUTO_TEST_CASE(writes_leave_an_open_connection_for_reads) {
     pool_of three(3);
 
-    const auto writes = three.take_all(workload::write);
-    const auto publishes = three.take_all(workload::publish);
+    const auto writes = three.take_all(workload::write, 2);
+    const auto publishes = three.take_all(workload::publish, 0);
 
-    BOOST_TEST(writes.size() + publishes.size() == 2U);
     BOOST_TEST(three.connections.open_connections() == 3U);
     BOOST_TEST(static_cast<bool>(three.acquire()));
 }
 
+BOOST_AUTO_TEST_CASE(readers_of_history_leave_an_open_connection_for_a_publish) {
+    pool_of eight(8);
+    const auto history = eight.take_all(workload::history, 6);
+
+    // This deadline leaves no time for a login.
+    const lease db =
+        eight.loop.await(eight.connections.acquire(workload::publish, steady_clock::now()));
+
+    BOOST_TEST(static_cast<bool>(db));
+}
+
 BOOST_AUTO_TEST_CASE(idle_connections_close_except_for_two) {
     pool_of six(pool_limits{.connections_max = 6, .idle_max = milliseconds(0)});
-    BOOST_TEST(six.take_all(workload::history).size() == 5U);
+    six.take_all(workload::history, 5);
 
     const lease next = six.acquire();
 
