@@ -289,11 +289,10 @@ std::vector<append_answer> answers_of(const result& rows) {
 
 std::vector<append_answer>
 answers_for(const std::vector<const checked_append*>& group, const result& rows) {
-    const std::vector<append_answer> of_runs = answers_of(rows);
     std::vector<append_answer> answers(group.size());
-    std::size_t row = 0;
+    int row = 0;
     for (const publish_run& run : runs_in(group)) {
-        const append_answer& whole = of_runs.at(row++);
+        const append_answer whole = answer_in(rows, row++);
         offset_t head = whole.outcome.first - 1;
         for (const std::size_t member : run.members) {
             append_answer& answer = answers[member] = whole;

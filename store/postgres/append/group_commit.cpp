@@ -61,17 +61,14 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
     }
     pipeline.emplace_back("COMMIT");
     std::optional<postgres_fault> fault;
-    std::vector<result> results;
+    std::vector<append_answer> answers;
     try {
-        results = co_await db.exchange(std::move(pipeline), limit_of(members, wait));
+        const auto results = co_await db.exchange(std::move(pipeline), limit_of(members, wait));
+        answers = answers_for(group, results.at(results.size() - 2));
     } catch (const postgres_fault& caught) {
         fault = caught;
     }
-    if (!fault) {
-        const std::vector<append_answer> answers =
-            answers_for(group, results.at(results.size() - 2));
-        co_return settle(std::move(members), answers);
-    }
+    if (!fault) co_return settle(std::move(members), answers);
     // The publishes are tried again, unless a table lock has used up the whole time of the group.
     const bool has_run_out = wait.count() == 0 && fault->is_lock_timeout();
     if (fault->which() == errc::busy && !has_run_out) co_return members;

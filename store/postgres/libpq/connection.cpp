@@ -44,6 +44,13 @@ bool lacks_prepared_statement(const answers& got, const std::vector<query>& quer
            std::ranges::any_of(queries, &query::may_prepare);
 }
 
+/// Closes the connection and throws unless each statement has a result, or one has failed.
+void require_results(pipeline& from, const answers& got, std::size_t statements) {
+    if (got.fault || got.results.size() == statements) return;
+    from.break_off(unexpected_reply());
+    from.require_unbroken();
+}
+
 } // namespace
 
 connection::connection(asio::any_io_executor loop, raw_connection made)
@@ -137,6 +144,7 @@ asio::awaitable<std::vector<result>> connection::exchange(
             co_await pipeline_->prepare(next, settings, deadline, statements_end);
     pipeline_->send(queries);
     co_await pipeline_->collect(got, deadline, keep_until);
+    require_results(*pipeline_, got, queries.size());
     if (!may_share_session_ && lacks_prepared_statement(got, queries)) {
         may_share_session_ = true;
         pipeline_->stop_preparing();
@@ -153,8 +161,10 @@ asio::awaitable<std::vector<result>> connection::exchange(
         co_await pipeline_->recover("ROLLBACK", deadline);
         pipeline_->require_unbroken();
         answers again;
-        pipeline_->send(as_role_may_write(std::move(queries)));
+        queries = as_role_may_write(std::move(queries));
+        pipeline_->send(queries);
         co_await pipeline_->collect(again, deadline, keep_until);
+        require_results(*pipeline_, again, queries.size());
         // A standby refuses already the beginning.
         const bool is_standby = again.fault && again.results.empty();
         if (!is_standby) got = std::move(again);

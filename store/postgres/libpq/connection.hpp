@@ -48,9 +48,9 @@ public:
     /// Nothing cancels a statement earlier, because libpq's PQcancel would block the loop.
     ~connection();
 
-    /// Sends the queries as one pipeline, and waits for all results. Their transaction has time
-    /// limits. Behind a pooler, they follow from the deadline, and cost a statement. A session of
-    /// its own keeps those of the longest deadline so far.
+    /// Sends the queries as one pipeline, and returns one result for each. Their transaction has
+    /// time limits. Behind a pooler, they follow from the deadline, and cost a statement. A session
+    /// of its own keeps those of the longest deadline so far.
     ///
     /// If a query fails, the later ones do not run, the transaction is rolled back, and the fault
     /// is thrown. So is a commit that a synchronous standby has not confirmed. If the connection

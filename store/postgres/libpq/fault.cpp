@@ -101,6 +101,14 @@ postgres_fault unconfirmed_commit() {
         "the wait for synchronous replication was canceled"};
 }
 
+postgres_fault unexpected_reply() {
+    return {
+        errc::unavailable,
+        "the database sent an unexpected reply",
+        {},
+        "the results do not match the statements; check any proxy in front of the database"};
+}
+
 postgres_fault stalled_login() {
     return {
         errc::unavailable,

@@ -64,6 +64,9 @@ private:
 /// The commit's wait for a standby was cut short: it is durable on this server alone.
 [[nodiscard]] postgres_fault unconfirmed_commit();
 
+/// The reply does not belong to the statement, so the connection must not be used again.
+[[nodiscard]] postgres_fault unexpected_reply();
+
 /// See stalled_logins.
 [[nodiscard]] postgres_fault stalled_login();
 

@@ -1,8 +1,6 @@
 #include "store/postgres/libpq/result.hpp"
 
-#include "store/errors.hpp"
-
-#include <boost/assert.hpp>
+#include "store/postgres/libpq/fault.hpp"
 
 #include <libpq-fe.h>
 
@@ -44,15 +42,15 @@ type_oid result::type(int column) const noexcept {
     return static_cast<type_oid>(PQftype(raw_.get(), column));
 }
 
-std::string_view result::bytes(int row, int column) const noexcept {
-    BOOST_ASSERT(row < rows() && column < columns());
+std::string_view result::bytes(int row, int column) const {
+    if (row < 0 || row >= rows() || column >= columns()) throw unexpected_reply();
     return {
         PQgetvalue(raw_.get(), row, column),
         static_cast<std::size_t>(PQgetlength(raw_.get(), row, column))};
 }
 
-std::int64_t result::integer(int row, int column) const noexcept {
-    BOOST_ASSERT(PQfformat(raw_.get(), column) == 1);
+std::int64_t result::integer(int row, int column) const {
+    if (PQfformat(raw_.get(), column) != 1) throw unexpected_reply();
     const std::string_view wire = bytes(row, column);
     if (wire.empty()) return 0; // NULL.
     // Big-endian; the first bit is the sign.
@@ -62,7 +60,7 @@ std::int64_t result::integer(int row, int column) const noexcept {
     return static_cast<std::int64_t>(number);
 }
 
-bool result::boolean(int row, int column) const noexcept {
+bool result::boolean(int row, int column) const {
     return integer(row, column) != 0;
 }
 

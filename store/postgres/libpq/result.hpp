@@ -92,7 +92,7 @@ public:
     }
 
     // The remaining functions read by column number, and check no types. Outside libpq/, the lint
-    // of layers allows them only for appends and pages.
+    // of layers allows them only for appends and pages. A missing value throws unexpected_reply().
 
     /// Reads the columns from `column` on, and returns the number of the next one.
     template <class T>
@@ -116,9 +116,9 @@ public:
     [[nodiscard]] int columns() const noexcept;
     [[nodiscard]] type_oid type(int column) const noexcept;
     [[nodiscard]] bool is_null(int row, int column) const noexcept;
-    [[nodiscard]] std::string_view bytes(int row, int column) const noexcept;
-    [[nodiscard]] std::int64_t integer(int row, int column) const noexcept; // int2, int4 or int8.
-    [[nodiscard]] bool boolean(int row, int column) const noexcept;
+    [[nodiscard]] std::string_view bytes(int row, int column) const;
+    [[nodiscard]] std::int64_t integer(int row, int column) const; // int2, int4 or int8.
+    [[nodiscard]] bool boolean(int row, int column) const;
 
 private:
     struct clear {
