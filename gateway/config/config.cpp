@@ -197,19 +197,20 @@ void check_logins(const given_values& given, config_result& result) {
 }
 
 /// The default caches get a quarter of a memory limit, less what the store's own caches usually
-/// need.
+/// need. The summaries take up to a third of that, and the shards divide the rest.
 void fit_caches(const given_values& given, config& to) {
     constexpr std::uint64_t store_bytes = std::uint64_t{32} << 20;
     constexpr std::uint64_t tail_bytes_min = std::uint64_t{1} << 20;
+    hub_limits& hub = to.hub;
+    hub.summary_bytes_max = 2 * hub.tail_bytes_max;
     const auto limit = memory_limit({});
     if (!limit || given.contains("cache-size")) return;
-    // A shard's caches have up to four times the size of its tails, and the summaries twice that
-    // size.
-    const std::uint64_t share =
-        (std::max(*limit / 4, store_bytes) - store_bytes) / (4 * to.shards + 2);
-    hub_limits& hub = to.hub;
+    const std::uint64_t total =
+        std::max(*limit / 4, store_bytes + 6 * tail_bytes_min) - store_bytes;
+    hub.summary_bytes_max = std::min<std::uint64_t>(total / 3, hub.summary_bytes_max);
+    // A shard's caches have up to four times the size of its tails.
     hub.tail_bytes_max = std::clamp<std::uint64_t>(
-        share / tail_bytes_min * tail_bytes_min, tail_bytes_min, hub.tail_bytes_max
+        (total - hub.summary_bytes_max) / 4 / to.shards, tail_bytes_min, hub.tail_bytes_max
     );
     hub.row_bytes_max = std::min(hub.row_bytes_max, hub.tail_bytes_max);
     hub.readers_ahead_max =

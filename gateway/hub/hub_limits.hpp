@@ -30,6 +30,7 @@ struct hub_limits {
     long readers_ahead_max = 4;        // See reads/read_ahead.
     // The keys that all filters together remember for removals.
     std::size_t row_bytes_max = std::size_t{8} << 20;
+    std::size_t summary_bytes_max = std::size_t{32} << 20; // For buckets; all shards share it.
     mirrored_streams mirrored = {};
     replica_limits replica = {};
 
@@ -38,9 +39,6 @@ struct hub_limits {
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
-
-    /// The summaries of buckets, which all shards share.
-    [[nodiscard]] std::size_t summary_bytes_max() const noexcept { return 2 * tail_bytes_max; }
 };
 
 [[nodiscard]] inline std::chrono::steady_clock::time_point read_deadline(const hub_limits& limits) {

@@ -32,7 +32,7 @@ const largestBatch = Buffer.from(`${text(mebibyte - 1)}\n`.repeat(16));
 function startInContainer(t, ...args) {
   const files = "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes";
   return startGateway(t, {
-    args: ["--shards", "2", "--durable-streams", "/durable", ...args],
+    args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
     before: ["unshare", "--mount", "--propagation", "private"],
     shell: `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo ${limit} | tee ${files} >/dev/null || exit 1;`,
   });
@@ -224,6 +224,23 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       assert.ok(stored > 0, `${statuses}`);
       assert.equal((await streamInfo(gateway, "import")).head, 24 * stored);
     });
+
+  it("the cache of summaries does not shrink with the number of shards", async (t) => {
+    const gateway = await startInContainer(t, "--shards", "32");
+    const total = 100_000;
+    for (let first = 0; first < total; first += 10_000)
+      await publishBatch(gateway, "load", times(10_000, (i) => ({ at: (first + i) * 30, host: `web${i % 50}`, a: 1, b: 2, c: 3 })));
+    const scanned = () => metric(gateway, "streamld_events_delivered_total");
+    async function view() {
+      const before = await scanned();
+      for (const field of "abc") await call(gateway, "GET", at("load", `/buckets?field=/${field}&by=/host&time=/at&steps=300&limit=50`));
+      return (await scanned()) - before;
+    }
+
+    assert.ok((await view()) >= 3 * total);
+    assert.ok((await view()) < total / 2);
+    assert.ok((await metric(gateway, "streamld_bucket_cache_bytes")) > 2 * mebibyte);
+  });
 
   it("the default cache shrinks, but one that is set does not", async (t) => {
     const cached = async (...args) => {
