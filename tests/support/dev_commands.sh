@@ -44,7 +44,7 @@ record_results() {
 
 report_times() {
     say "slowest tests, in seconds"
-    printf '%s\n' "${test_times[@]}" | sort -rn | head -n 20 | awk 'NF { printf "%6.1f  %-8s %s\n", $1, $2, $3 }'
+    printf '%s\n' "${test_times[@]}" | sort -rn | head -n 10 | awk 'NF { printf "%6.1f  %-8s %s\n", $1, $2, $3 }'
     say "stages, in minutes"
     printf '%s\n' "${stage_times[@]}"
     time_line $SECONDS total
@@ -180,25 +180,26 @@ finish_idle_job() {
     return $status
 }
 
-# The builds and the C++ lints start beside the stages before them, which often wait or use only one processor.
+# The builds and the C++ lints start beside the stages before them, which often wait or use only one processor. The release
+# tests come first, because they find most faults.
 test_everything() {
     local has_asan=true has_release=true
     stage "set-up for the build" setup_build
-    { stage "web: build" build_web && stage "asan: configure" select_tests asan -L build:asan; } || {
+    { stage "web: build" build_web && stage "release: configure" select_tests release -L build:release; } || {
         full_lint
         return
     }
-    start_in_idle_time build_targets asan
+    start_in_idle_time build_targets release
     lint_except_cpp
     stage "set-up for the tests" setup_all
-    stage "release: configure" select_tests release -L build:release || has_release=false
-    stage "asan: build, the part after the set-up" finish_idle_job || has_asan=false
-    start_in_idle_time build_targets release
-    $has_asan && stage "asan: tests" run_tests asan -L build:asan
-    stage "release: build, the part after the asan tests" finish_idle_job || has_release=false
-    start_in_idle_time lint_with_compilers
+    stage "asan: configure" select_tests asan -L build:asan || has_asan=false
+    stage "release: build, the part after the set-up" finish_idle_job || has_release=false
+    start_in_idle_time build_targets asan
     $has_release && stage "release: tests" run_tests release -L build:release
-    stage "lint: GCC 14 and clang-tidy, the part after the release tests" finish_idle_job
+    stage "asan: build, the part after the release tests" finish_idle_job || has_asan=false
+    start_in_idle_time lint_with_compilers
+    $has_asan && stage "asan: tests" run_tests asan -L build:asan
+    stage "lint: GCC 14 and clang-tidy, the part after the asan tests" finish_idle_job
 }
 
 # A failed lint, compilation or test does not end the run, so that one report shows every fault.
