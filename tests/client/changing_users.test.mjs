@@ -11,6 +11,7 @@ import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { CutProxy } from "../support/proxy.mjs";
 import { until, within } from "../support/wait.mjs";
+import { shows } from "../support/web_page.mjs";
 import { bundleEarlierModules, bundleModules, earlierCommits, needsHistory } from "./support/earlier_clients.mjs";
 import { gatewayWithUsers, tabOf } from "./support/users.mjs";
 
@@ -139,6 +140,48 @@ describe("with several users in a browser", () => {
     await alice.revoke();
 
     await first.sees("bob");
+  });
+
+  it("a logout ends the access of one tab until its next login, and the other tab continues", async (t) => {
+    const { first, alice } = await begin(t);
+    const second = await first.openAnother();
+    const become = (token) =>
+      first.page.evaluate((next) => {
+        window.token = next;
+        return window.client.renewToken();
+      }, token);
+    await first.page.evaluate(() => window.connect({ token: () => window.token }));
+    await second.connect({ tokens: [alice.token] });
+    await second.follow(alice.inbox);
+
+    for (const nothing of [null, ""]) {
+      await become(alice.token);
+      const before = await first.follow(alice.inbox);
+      await become(nothing);
+      await alice.receive("secret");
+
+      await second.sees(`${before},secret`);
+      assert.equal(await first.publish(alice.inbox), "unauthorized");
+      await first.sees(before);
+    }
+  });
+
+  it("a chart that loads after a logout and login does not use the previous user's connection", async (t) => {
+    const { first, alice, bob } = await begin(t);
+    await first.page.addScriptTag({ type: "module", url: "/streamld/chart.js" });
+
+    for (const user of [alice, bob]) {
+      await first.page.evaluate((token) => {
+        window.token = token;
+        window.getToken ??= () => window.token;
+        const chart = Object.assign(document.createElement("streamld-chart"), { token: window.getToken });
+        chart.setAttribute("match", "inbox.*");
+        document.body.replaceChildren(chart);
+      }, user.token);
+      await shows(first.page, ".streamld-state", "Live");
+      await user.receive("second");
+      await first.page.getByText("2 samples").waitFor();
+    }
   });
 
   it("anonymous and logged-in clients do not share a connection", async (t) => {

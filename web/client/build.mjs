@@ -29,7 +29,7 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties =
-  /^(subscriptions|requests|addresses|allowance|progress|is(Answered|Accepted)|wasAccepted|tokenCalls|sentWith)$/;
+  /^(subscriptions|requests|addresses|allowance|progress|is(Answered|Accepted)|wasAccepted|tokenCalls|sentWith|lastTransport|mayBeBlocked|canFallBack|newerThan|forgetPresence)$/;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {

@@ -72,8 +72,8 @@ class StreamldClient implements Required<Client>, Carrier {
         ...[...this.#calls].flat(),
         ...this.#main.requests.names,
       ],
-      onToken: (token) => {
-        for (const connection of this.#connections.all) connection.setToken(token);
+      onToken: (token, previous) => {
+        for (const connection of this.#connections.all) connection.setToken(token, previous);
       },
       closed: this.#over.signal,
     });

@@ -1,5 +1,5 @@
 import { retryDelay } from "./backoff.js";
-import { renewalDelay, type Token } from "./credentials.js";
+import { claimsOf, identityOf, renewalDelay, type Token } from "./credentials.js";
 import { explain, StreamldError } from "./errors.js";
 import { judgeFailure } from "./failures.js";
 import { isFromProxy } from "./http.js";
@@ -78,13 +78,21 @@ export class Connection {
     }
   }
 
-  /** Gives the client's new token to the link, if one is ready. */
-  setToken(token: Token): void {
-    const previous = this.#traffic.token;
-    if (!previous) return;
-    if (token.text !== previous.text) this.#authenticate(token.text);
-    this.#renewLater(token);
-    this.#traffic.resume(token);
+  /**
+   * A link serves one identity, so another identity gets a new link. `Authenticate` cannot withdraw a token, and the
+   * previous user's events would continue to arrive until it takes effect.
+   */
+  setToken(token: Token, previous = token): void {
+    if (identityOf(token.text) !== identityOf(previous.text)) {
+      // Presence ends with its user, but survives a login and the rotation of a static token.
+      if (!token.text || claimsOf(previous.text)) this.requests.forgetPresence();
+      this.#lose({ reason: "the token changed" });
+      this.wake();
+    } else if (this.#traffic.token) {
+      if (token.text !== this.#traffic.token.text) this.#authenticate(token.text);
+      this.#renewLater(token);
+      this.#traffic.resume(token);
+    }
   }
 
   /** Without an error the user wanted it so. */

@@ -18,7 +18,8 @@ export interface Token {
 export interface CredentialsHost {
   /** The streams and patterns of all open subscriptions, presence keys and pending calls. */
   names(): string[];
-  onToken(token: Token): void;
+  /** `previous` is the last result of the function, even if the gateway has rejected it. */
+  onToken(token: Token, previous?: Token): void;
   /** After a logout has closed the client, its token function can return the next user's token. */
   readonly closed: AbortSignal;
 }
@@ -38,6 +39,7 @@ export class Credentials {
   readonly #host: CredentialsHost;
   #running: (Pick<Token, "names"> & { readonly result: Promise<Token> }) | undefined;
   #next: Promise<Token> | undefined;
+  #previous: Token | undefined;
 
   constructor(options: Pick<ClientOptions, "token" | "authorize">, host: CredentialsHost) {
     const source = options.authorize ?? options.token;
@@ -85,7 +87,8 @@ export class Credentials {
         this.#host.closed.throwIfAborted();
         const fetched = { text, call, names };
         this.token = fetched;
-        this.#host.onToken(fetched);
+        this.#host.onToken(fetched, this.#previous);
+        this.#previous = fetched;
         return fetched;
       });
     this.#running = { names, result };
@@ -101,7 +104,7 @@ export async function fetchToken(source: ClientOptions["token"]): Promise<string
     async () => source(),
     () => Promise.reject(new Error("the token function timed out")),
   );
-  const text = result?.trim?.() ?? result ?? undefined; // Some SDKs return null after a logout.
+  const text = (result?.trim?.() ?? result) || undefined; // Some SDKs return null or "" after a logout.
   if (/^[!-~]{0,16384}$/.test(text ?? "")) return text;
   throw new Error("the token function did not return a token");
 }
@@ -111,12 +114,22 @@ export async function fetchToken(source: ClientOptions["token"]): Promise<string
  * where it seems over: the clocks may differ, so the gateway has the last word.
  */
 export function renewalDelay(token: string | undefined, now: number): number | undefined {
+  const exp = claimsOf(token)?.exp;
+  if (typeof exp !== "number") return undefined;
+  const left = exp * 1000 - now;
+  return left < 1000 ? undefined : Math.min(left - Math.min(renewalMargin, left / 4), delayMax);
+}
+
+/** JWTs with the same `sub` have the same identity. Any other token is an identity of its own. */
+export function identityOf(token: string | undefined): string | undefined {
+  const claims = claimsOf(token);
+  return claims ? ` ${claims.sub}` : token; // No token contains a space.
+}
+
+/** Returns undefined if the token is not a JWT. */
+export function claimsOf(token = ""): { exp?: unknown; sub?: unknown } | undefined {
   try {
-    const claims = token?.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? "";
-    const { exp } = JSON.parse(atob(claims)) as { readonly exp?: unknown };
-    if (typeof exp !== "number") return undefined;
-    const left = exp * 1000 - now;
-    return left < 1000 ? undefined : Math.min(left - Math.min(renewalMargin, left / 4), delayMax);
+    return JSON.parse(atob(token.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? ""));
   } catch {
     return undefined;
   }

@@ -64,9 +64,10 @@ export class Presence {
     }
   }
 
-  forget(stream: string): void {
+  /** Forgets the keys of one stream, or of all streams. */
+  forget(stream?: string): void {
     for (const [id, { request, renewal }] of this.#keys) {
-      if (request.stream !== stream) continue;
+      if (stream && request.stream !== stream) continue;
       renewal?.abort();
       this.#keys.delete(id);
     }

@@ -155,7 +155,7 @@ export class Requests {
     this.#presence.renew();
   }
 
-  forgetPresence(stream: string): void {
+  forgetPresence(stream?: string): void {
     if (this.#presence.isEmpty) return;
     this.#presence.forget(stream);
     this.#channel.onLoad();

@@ -503,8 +503,8 @@ export interface ClientOptions {
   readonly url?: string | URL;
   /**
    * A token, or a function that returns one. The client calls the function again shortly before a JWT expires, when the
-   * gateway rejects the token, and once after `forbidden`. If the function returns undefined or null, the client sends
-   * no token.
+   * gateway rejects the token, and once after `forbidden`. If the function returns undefined, null or "", the client
+   * sends no token.
    */
   readonly token?: string | (() => string | null | undefined | Promise<string | null | undefined>);
   /**

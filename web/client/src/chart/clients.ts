@@ -1,27 +1,47 @@
-// Charts with the same URL and token share a client.
+// Charts with the same URL, token and identity share a client. One token function can serve several users in turn.
 
+import { fetchToken, identityOf } from "../credentials.js";
 import { createClient } from "../index.js";
 import type { Client } from "../types.js";
 import { type Access, fetchWithCookies } from "./requests.js";
 import type { ChartClient } from "./types.js";
 
+interface Entry extends Access {
+  readonly client: Required<Client>;
+  identity: string | undefined;
+  users: number;
+}
+
 /** An unused client remains this long, because its chart may be loading another period. */
 const lingerMs = 10_000;
-const pool = new Set<Access & { readonly client: Required<Client>; users: number }>();
+const pool = new Set<Entry>();
 
 /** The caller can use the client until the signal aborts. */
-export function borrowClient({ url, token, client }: Access, signal: AbortSignal): ChartClient {
+export function borrowClient(
+  { url, token, client }: Access,
+  identity: string | undefined,
+  signal: AbortSignal,
+): ChartClient {
   if (client) return client;
+  const renew = async () => {
+    const text = await fetchToken(token);
+    entry.identity = identityOf(text);
+    return text;
+  };
   const options = {
     url,
     fetch: fetchWithCookies,
     retry: { maximum: 10_000 },
-    ...(token && { token }),
+    ...(token && { token: typeof token === "function" ? renew : token }),
   };
   const found = [...pool].find(
-    (one) => one.url === url && one.token === token && one.client.status.state !== "closed",
+    (one) =>
+      one.url === url &&
+      one.token === token &&
+      one.identity === identity &&
+      one.client.status.state !== "closed",
   );
-  const entry = found ?? { url, token, client: createClient(options), users: 0 };
+  const entry: Entry = found ?? { url, token, identity, client: createClient(options), users: 0 };
   pool.add(entry);
   entry.users += 1;
   const release = () => {

@@ -163,7 +163,7 @@ export class Feed {
 
   #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {
     const { stream, match, filter } = this.settings;
-    const client = borrowClient(this.#access, signal);
+    const client = borrowClient(this.#access, this.#requests.identity, signal);
     const onError = (error: unknown) => this.#fail(error, signal);
     const listeners = {
       signal,

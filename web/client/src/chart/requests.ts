@@ -1,7 +1,7 @@
 // The chart's HTTP requests.
 
 import { Addresses } from "../addresses.js";
-import { fetchToken } from "../credentials.js";
+import { fetchToken, identityOf } from "../credentials.js";
 import { Http, queryOf } from "../http.js";
 import { withTimeout } from "../timers.js";
 import type { ClientOptions } from "../types.js";
@@ -34,6 +34,8 @@ export const fetchWithCookies: typeof fetch = async (url, init) => {
 };
 
 export class Requests {
+  /** The identity of the latest request. */
+  identity: string | undefined;
   readonly #access: Access;
   readonly #settings: Settings;
   /** How long a request can make no progress. It doubles with each timeout, so that even a long scan succeeds. */
@@ -55,6 +57,7 @@ export class Requests {
     const path = match ? patternPath : `streams/${encodeURIComponent(stream)}/${resource}`;
     const settings = { addresses: new Addresses(url), fetch: fetchWithCookies, parse: JSON.parse };
     const http = new Http(settings, (await fetchToken(token)) || undefined);
+    this.identity = identityOf(http.token);
     const read = (over: AbortSignal, onProgress: () => void) =>
       http.ask<Body>(
         `${url}${path}?${queryOf({ match, ...filter, ...query })}`,
