@@ -8,9 +8,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
+import { format2Releases, samplePath } from "../support/releases.mjs";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const commits = ["98071e8", "eeaf5099", "22965a4e", "cd9e696c"];
 const now = path("../../web/client/dist/");
 const modules = ["index", "store", "collection", "react", "chart/index"];
 const options = { strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };
@@ -24,7 +24,7 @@ function compile(roots, texts = {}) {
 
 /** A program can both construct and consume a type, so each must be assignable in both directions. */
 function assignments(commit) {
-  const before = path(`../fixtures/client-types/${commit}/`);
+  const before = samplePath(commit, "client-types/");
   const entries = modules.filter((entry) => existsSync(`${before}${entry}.d.ts`));
   const program = compile(entries.map((entry) => `${before}${entry}.d.ts`));
   const checker = program.getTypeChecker();
@@ -46,7 +46,7 @@ function assignments(commit) {
   });
 }
 
-const checks = commits.flatMap(assignments);
+const checks = format2Releases.flatMap(assignments);
 
 function incompatibleNames(changedFiles = {}) {
   const root = path("compatibility_check.ts");
@@ -57,7 +57,7 @@ function incompatibleNames(changedFiles = {}) {
 }
 
 test("every export is compatible", () => {
-  assert.ok(checks.length > 100 * commits.length, `${checks.length} checks`);
+  assert.ok(checks.length > 100 * format2Releases.length, `${checks.length} checks`);
   assert.deepEqual(incompatibleNames(), []);
 });
 
@@ -68,5 +68,5 @@ test("a widened option and a field that becomes optional are detected", () => {
 
   const names = incompatibleNames({ [`${now}types.d.ts`]: types });
 
-  for (const commit of commits) assert.ok(names.includes(`Gap of ${commit}`) && names.includes(`SubscribeOptions of ${commit}`), `${names}`);
+  for (const commit of format2Releases) assert.ok(names.includes(`Gap of ${commit}`) && names.includes(`SubscribeOptions of ${commit}`), `${names}`);
 });

@@ -1,7 +1,9 @@
 #pragma once
 // Creates a SQLite store in any state of format 1, with the scripts that earlier releases ran.
 
+#include "support/commands.hpp"
 #include "support/plain_sqlite.hpp"
+#include "support/temp_dir.hpp"
 
 #include <cstdlib>
 #include <filesystem>
@@ -15,9 +17,13 @@ inline constexpr int sqlite_additions = 13;
 
 inline void create_format_1(const std::string& path, int additions = sqlite_additions) {
     const char* const fixtures = std::getenv("STREAMLD_TEST_FIXTURES");
-    const std::filesystem::path root = fixtures == nullptr ? "tests/fixtures" : fixtures;
+    const std::string root = fixtures == nullptr ? "tests/fixtures" : fixtures;
+    const temp_dir unpacked;
+    const auto tar =
+        run_command("tar -xzf '" + root + "/bb3e10a.tar.gz' -C '" + unpacked.path().string() + "'");
+    BOOST_REQUIRE_MESSAGE(tar.status == 0, tar.output);
     const std::set<std::filesystem::path> scripts(
-        std::filesystem::directory_iterator(root / "format-1/sqlite-schema"), {}
+        std::filesystem::directory_iterator(unpacked.path() / "sqlite-schema"), {}
     );
     std::ostringstream sql;
     sql << "PRAGMA journal_mode = WAL; BEGIN;";

@@ -8,12 +8,13 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runToEnd } from "../support/gateway.mjs";
 import { generator, seed } from "../support/random.mjs";
+import { samplePath } from "../support/releases.mjs";
 import { withoutExpiredKey } from "../support/transfer.mjs";
 import { amounts, someSurvive, spread } from "./support/choices.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";
 import { pointsOf } from "./support/trace.mjs";
 
-const original = readFileSync(new URL("../fixtures/format-1/3046d72/sqlite.db", import.meta.url));
+const original = readFileSync(samplePath("3046d72", "sqlite.db"));
 
 function migrate(machine, point) {
   machine.disk.follow({ call: "write", target: "database", bytes: original });

@@ -10,6 +10,7 @@ import { test } from "node:test";
 import { startGateway } from "../support/gateway.mjs";
 import { fill, streamInfo } from "../support/http.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { samplePath } from "../support/releases.mjs";
 
 test("a downgrade returns to the backup made before the upgrade, with a new epoch", async (t) => {
   const gateway = await startGateway(t);
@@ -32,7 +33,7 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
 test("the documented migration converts a store in format 1", async (t) => {
   const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
   const page = await openManualPage(t, "docs/operations/upgrade-early.md", { replace });
-  await copyFile(new URL("../fixtures/format-1/bb3e10a/sqlite.db", import.meta.url), `${page.dir}/streamld.db`);
+  await copyFile(samplePath("bb3e10a", "sqlite.db"), `${page.dir}/streamld.db`);
   assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
 
   await page.run();

@@ -12,11 +12,11 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { program, startGateway } from "../support/gateway.mjs";
+import { previousRelease } from "../support/releases.mjs";
 import { runOk } from "../support/run.mjs";
 import { needsRight } from "../support/tools.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const previousRelease = "cd9e696c";
 
 describe("from a git URL,", { skip: needsRight("git", "-C", root, "cat-file", "-e", previousRelease) }, () => {
   let folder;

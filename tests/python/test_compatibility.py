@@ -1,6 +1,8 @@
 """Compares the package's API with that of earlier commits. Run this file as a program to print the current API."""
 
 import inspect
+import subprocess
+import tempfile
 import unittest
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -47,10 +49,14 @@ def describe_api() -> Iterator[str]:
 class Compatibility(unittest.TestCase):
     def test_the_api_includes_that_of_every_earlier_commit(self) -> None:
         current = set(describe_api())
-        fixtures = list(Path(__file__).parent.with_name("fixtures").glob("python-api/*.txt"))
-        self.assertTrue(fixtures)
-        for fixture in fixtures:
-            self.assertEqual(set(fixture.read_text().splitlines()) - current, set(), fixture.name)
+        recorded = set()
+        for archive in Path(__file__).parent.with_name("fixtures").glob("*.tar.gz"):
+            with tempfile.TemporaryDirectory() as unpacked:
+                subprocess.run(["tar", "-xzf", archive, "-C", unpacked], check=True)
+                for listing in Path(unpacked).glob("python-api.txt"):
+                    recorded.update(listing.read_text().splitlines())
+        self.assertTrue(recorded)
+        self.assertEqual(recorded - current, set())
 
 
 if __name__ == "__main__":

@@ -6,11 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { bundle } from "../../support/bundle.mjs";
+import { releases } from "../../support/releases.mjs";
 import { needsRight } from "../../support/tools.mjs";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
-export const earlierCommits = ["3e99097", "3046d72", "98071e8", "eeaf5099", "22965a4e", "cd9e696c"];
+export const earlierCommits = releases;
 export const needsHistory = needsRight("git", "-C", root, "cat-file", "-e", earlierCommits[0]);
 
 /** Returns a script that puts the exports of the modules into the global `streamld`. It omits modules that do not exist. */

@@ -4,12 +4,12 @@
 // `streamld capture --where` publishes only the rows that meet its conditions, until an explicit option widens them.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { captureTools, rebuild } from "../../support/capture.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { at, call, readAll } from "../../support/http.mjs";
 import { psql, usesPostgres } from "../../support/postgres.mjs";
+import { readSample } from "../../support/releases.mjs";
 import { exportOf } from "../../support/transfer.mjs";
 
 const columns = "id integer PRIMARY KEY, tenant text, title text, private boolean, deleted_at text";
@@ -196,9 +196,8 @@ describe("conditions and a gateway", { concurrency: true }, () => {
 
   test("a script of an earlier release fails, and the capture keeps working", async (t) => {
     const { sql, capture, history, assertNoSecret } = toolsOf(await startGateway(t));
-    const fixture = (name) => readFileSync(new URL(`../../fixtures/format-2/eeaf5099/${name}`, import.meta.url), "utf8");
-    const script = (name) => fixture(`scripts/${usesPostgres ? "postgres" : "sqlite"}-${name}.sql`);
-    await sql(`${fixture("tables.sql")}; DELETE FROM ticket`);
+    const script = (name) => readSample("eeaf5099", `scripts/${usesPostgres ? "postgres" : "sqlite"}-${name}.sql`);
+    await sql(`${readSample("eeaf5099", "tables.sql")}; DELETE FROM ticket`);
     await capture("ticket", "--stream", "ticket.{tenant}", "--columns", "id,title", "--where", "title=open");
     const insert = (id, title) => sql(`INSERT INTO ticket (id, tenant, title) VALUES (${id}, 'a', '${title}')`);
 

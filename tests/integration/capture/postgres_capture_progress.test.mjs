@@ -5,16 +5,15 @@
 // functions themselves, to control the order of commits and to count buffers.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { captureTools } from "../../support/capture.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { freshDatabase, SqlSession } from "../../support/postgres.mjs";
+import { readSample } from "../../support/releases.mjs";
 import { until } from "../../support/wait.mjs";
 
-const fixture = (name) => readFileSync(new URL(`../../fixtures/format-2/22965a4e/${name}`, import.meta.url), "utf8");
-const earlierScript = `BEGIN; ${fixture("scripts/postgres-issues.sql")} COMMIT`;
-const createTables = `${fixture("tables.sql")} DELETE FROM issue`;
+const earlierScript = `BEGIN; ${readSample("22965a4e", "scripts/postgres-issues.sql")} COMMIT`;
+const createTables = `${readSample("22965a4e", "tables.sql")} DELETE FROM issue`;
 const step = "SELECT streamld.capture_relay(name, '', false) FROM streamld.capture_backlog() AS name";
 const hasIndex = "SELECT to_regclass('streamld.capture_queue_written') IS NOT NULL";
 

@@ -2,10 +2,10 @@
 // builds: broad asan
 // load: light
 //
-// The stores, exports, printed scripts and documented SQL of earlier commits keep working. See tests/fixtures/format-2/.
+// The stores, exports, printed scripts and documented SQL of earlier commits keep working. See tests/fixtures/README.md.
 
 import assert from "node:assert/strict";
-import { copyFileSync, readFileSync } from "node:fs";
+import { copyFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { captureTools, rebuild } from "../../support/capture.mjs";
@@ -15,25 +15,32 @@ import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { ready, startMirror } from "../../support/mirrors.mjs";
 import { forThisVersion, freshDatabase, psqlOk, usesPostgres } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
+import { replaySteps } from "../../support/recorded_steps.mjs";
+import { format2Releases, readSample, samplePath } from "../../support/releases.mjs";
 import { afterRound } from "../../support/retention.mjs";
 import { asUser, loginArgs, statusOf } from "../../support/revocations.mjs";
 import { command, exportOf, table } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 
 const [engine, otherEngine] = usesPostgres ? ["postgres", "sqlite"] : ["sqlite", "postgres"];
-const fixture = (commit, name) => new URL(`../../fixtures/format-2/${commit}/${name}`, import.meta.url);
-const readFixture = (commit, name) => readFileSync(fixture(commit, name), "utf8");
 
 async function oldStore(t, commit) {
   if (usesPostgres) {
     const database = await freshDatabase();
     t.after(database.drop);
-    await psqlOk(database.url, (await forThisVersion(readFixture(commit, "postgres.sql"))).replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
+    await psqlOk(database.url, (await forThisVersion(readSample(commit, "postgres.sql"))).replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
     return database.url;
   }
   const path = operatorFile("", t);
-  copyFileSync(fixture(commit, "sqlite.db"), path);
+  copyFileSync(samplePath(commit, "sqlite.db"), path);
   return path;
+}
+
+async function importedStore(t, exported) {
+  const gateway = await startGateway(t);
+  await gateway.stop();
+  await command(["import", gateway.store], exported);
+  return gateway.store;
 }
 
 const list = (names) => names.split(" ").map((name) => `'${name}'`);
@@ -84,8 +91,8 @@ function testScripts(commit, scenario) {
       const gateway = await startGateway(t, isNew ? {} : { store: await oldStore(t, commit) });
       const { sql, capture } = captureTools(gateway);
       const runScript = (name, printedBy = commit) =>
-        sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readFixture(printedBy, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
-      if (isNew) await sql(readFixture(commit === "cd9e696c" ? "22965a4e" : commit, "tables.sql"));
+        sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readSample(printedBy, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
+      if (isNew) await sql(readSample(commit, "tables.sql"));
 
       await scenario({ gateway, sql, capture, runScript });
       await gateway.stop();
@@ -96,15 +103,7 @@ function testScripts(commit, scenario) {
 // The exports of version 0.1.0 have no safeguards, and therefore another first checksum.
 const withoutSafeguards = (text) => text.replace(/,"safeguards":\[.*\]/, "").replace(/^\{"sha256".*\n/m, "");
 
-// `stream` is an open stream in the commit's store.
-const releases = [
-  { commit: "98071e8", stream: "shop.orders" },
-  { commit: "eeaf5099", stream: "shop.orders" },
-  { commit: "22965a4e", stream: "room" },
-  { commit: "cd9e696c", stream: "room" },
-];
-
-for (const { commit, stream } of releases) {
+for (const commit of format2Releases) {
   describe(`commit ${commit}`, () => {
     test("its documented functions and views are unchanged, in a new store and in an updated one", async (t) => {
       const old = await oldStore(t, commit);
@@ -130,13 +129,15 @@ for (const { commit, stream } of releases) {
 
     test("its store has the same contents before and after `migrate`, and can be served", async (t) => {
       const store = await oldStore(t, commit);
-      const recorded = readFixture(commit, `${engine}.export`);
+      const recorded = readSample(commit, `${engine}.export`);
+      const comparable = (text) => (recorded.includes('"safeguards"') ? text : withoutSafeguards(text));
 
-      assert.equal(withoutSafeguards(await exportOf(store)), withoutSafeguards(recorded));
+      assert.equal(comparable(await exportOf(store)), comparable(recorded));
       await command(["migrate", store]);
-      assert.equal(withoutSafeguards(await exportOf(store)), withoutSafeguards(recorded));
+      assert.equal(comparable(await exportOf(store)), comparable(recorded));
 
       const gateway = await startGateway(t, { store });
+      const stream = recorded.includes('"shop.orders"') ? "shop.orders" : "room";
       const { head } = await streamInfo(gateway, stream);
       assert.equal((await readAll(gateway, stream)).at(-1).sequence, head);
       assert.equal(await publish(gateway, stream, { n: "next" }), head + 1);
@@ -145,13 +146,11 @@ for (const { commit, stream } of releases) {
     });
 
     test("its export from the other engine is imported without loss", async (t) => {
-      const gateway = await startGateway(t);
-      await gateway.stop();
-      const recorded = readFixture(commit, `${otherEngine}.export`);
+      const recorded = readSample(commit, `${otherEngine}.export`);
 
-      await command(["import", gateway.store], recorded);
+      const store = await importedStore(t, recorded);
 
-      assert.deepEqual((await exportOf(gateway.store)).split("\n"), recorded.split("\n"));
+      assert.deepEqual((await exportOf(store)).split("\n"), recorded.split("\n"));
     });
   });
 }
@@ -241,7 +240,7 @@ describe("features of commit eeaf5099", () => {
     }
     assert.equal((await read("blocked", 1750000000)).status, 401);
     const fields = (text) => [...text.matchAll(/^(event|data): ?(.*)$/gm)].map((match) => match.slice(1));
-    assert.deepEqual(fields((await read("pardoned", 1)).text), fields(readFixture(commit, "reply.sse")));
+    assert.deepEqual(fields((await read("pardoned", 1)).text), fields(readSample(commit, "reply.sse")));
     await gateway.stop();
   });
 });
@@ -313,7 +312,7 @@ describe("features of commit 22965a4e", () => {
     await runScript("issues");
     await runScript("offers");
     // An older script replaces shared objects with versions that predate conditions.
-    await sql(readFixture("eeaf5099", "tables.sql"));
+    await sql(readSample("eeaf5099", "tables.sql"));
     await runScript("articles", "eeaf5099");
     await assertRows(gateway, { "issue.north": ["1:one"], offers: ["tea:Tea"], articles: ["café:Café", "tea:Tea"] });
     await sql(`INSERT INTO issue (id, project, title, is_private, deleted_at)
@@ -408,7 +407,7 @@ describe("features of commit cd9e696c", () => {
     await call(gateway, "DELETE", "/retention?prefix=issue."); // Its own store has a rule that would expire these streams.
     await runScript("issues", "22965a4e");
     await runScript("issues");
-    await sql(readFixture(commit, `scripts/${engine}-offers.sql`)); // It needs no transaction.
+    await sql(readSample(commit, `scripts/${engine}-offers.sql`)); // It needs no transaction.
     await sql(`INSERT INTO issue (id, project, title, is_private) VALUES (10, 'west', 'ten', false), (11, 'west', 'withheld', true);
       INSERT INTO recent VALUES (1, 'a', NULL), (2, 'a', 'withheld')`);
     await assertRows(gateway, { "issue.west": ["10:ten"], offers: ["tea:Tea"], "recent.a": ["1"] });
@@ -420,4 +419,81 @@ describe("features of commit cd9e696c", () => {
     await assertRows(gateway, { "recent.a": ["1", "3"], "issue.west": ["10:ten"] });
     await assertNothingLeaked(gateway);
   });
+});
+
+describe("features of commit 59946ef1", () => {
+  const commit = "59946ef1";
+
+  test("its store gives the recorded responses, also to a repeated batch", async (t) => {
+    await replaySteps(t, await oldStore(t, commit), readSample(commit, `${engine}.steps.json`));
+  });
+
+  for (const isImported of [false, true]) {
+    test(`the safeguards in its ${isImported ? "export" : "store"} protect a filtered stream and the revocations`, async (t) => {
+      const gateway = await startGateway(t, {
+        store: isImported ? await importedStore(t, readSample(commit, `${otherEngine}.export`)) : await oldStore(t, commit),
+      });
+      const { sql, capture } = captureTools(gateway);
+      await sql(`CREATE TABLE IF NOT EXISTS note (id INTEGER PRIMARY KEY, title TEXT, is_private BOOLEAN);
+        DELETE FROM note; INSERT INTO note VALUES (4, 'withheld', true), (5, 'five', false)`);
+      const args = ["note", "--stream", "notes", "--columns", "id,title"];
+
+      await assert.rejects(capture(...args), /--where/);
+      await capture(...args, "--where", "is_private=false");
+      await until(async () => (await streamInfo(gateway, "due.rule")).closed, "the overdue rule");
+      await afterRound(gateway);
+
+      await assertRows(gateway, { notes: ["5:five"] });
+      assert.deepEqual(await table(gateway, "revoked"), { blocked: {}, former: {} });
+      await assertNothingLeaked(gateway);
+      await gateway.stop();
+    });
+  }
+
+  test("its queued changes arrive, and its removed capture resumes only with proof that the table was not rebuilt", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+
+    const resumed = captureTools(gateway).capture("task", "--stream", "task.{team}");
+
+    // Restoring a Postgres dump rebuilds the table.
+    await (usesPostgres ? assert.rejects(resumed, /tenant/) : resumed);
+    await assertRows(gateway, { "issue.east": ["6:six"], [usesPostgres ? "task.old" : "task.new"]: ["1:one", "2:two"] });
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  testScripts(commit, async ({ gateway, sql, capture, runScript }) => {
+    await sql("DELETE FROM issue WHERE id > 2; CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT, title TEXT)");
+    await capture("recent", "--stream", "recent.{tenant}", "--columns", "id", "--where", "title=null");
+
+    await runScript("issues", "cd9e696c");
+    await runScript("issues");
+    await runScript("offers");
+    await assertRows(gateway, { "issue.north": ["1:one"], offers: ["tea:Tea"] });
+
+    await runScript("issues-remove");
+    await sql("UPDATE issue SET project = 'south'");
+    await runScript("issues");
+    await assertRows(gateway, { "issue.north": [], "issue.south": ["1:one"] });
+
+    await capture("issue");
+    await runScript("issues-remove");
+    await sql("DELETE FROM issue; ALTER TABLE issue DROP title; INSERT INTO recent VALUES (1, 'a', NULL), (2, 'a', 'withheld')");
+    await assertRows(gateway, { "recent.a": ["1"], "issue.south": ["1:one"] });
+    await assertNothingLeaked(gateway);
+  });
+
+  for (const first of usesPostgres ? [] : ["serve", "migrate", "backup", "export", "sqlite3"]) {
+    test(`its staged events survive if \`${first}\` is the first to open the killed store`, async (t) => {
+      const store = operatorFile("", t);
+      for (const suffix of ["", "-wal"]) copyFileSync(samplePath(commit, `staged/sqlite.db${suffix}`), store + suffix);
+
+      if (first === "migrate") await command(["migrate", store]);
+      if (first === "backup") await command(["backup", store, `${store}.backup`]);
+      if (first === "export") assert.equal(await exportOf(store), readSample(commit, "staged/sqlite.export"));
+      if (first === "sqlite3") await sqliteOk(store, "INSERT INTO streamld_publish (stream, payload) VALUES ('other', '1')");
+
+      await replaySteps(t, first === "backup" ? `${store}.backup` : store, readSample(commit, "staged/sqlite.steps.json"));
+    });
+  }
 });

@@ -2,7 +2,7 @@
 // builds: release
 // load: long
 //
-// The commands on stores that earlier commits wrote in format 1. See tests/fixtures/format-1/.
+// The commands on stores that earlier commits wrote in format 1. See tests/fixtures/README.md.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -16,6 +16,7 @@ import { publish, readAll } from "../../support/http.mjs";
 import { brief, patternReaders } from "../../support/pattern_readers.mjs";
 import { forThisVersion, freshDatabase, psqlOk, SqlSession, usesPostgres } from "../../support/postgres.mjs";
 import { run, SqliteSession, sqliteOk } from "../../support/process.mjs";
+import { readSample, samplePath } from "../../support/releases.mjs";
 import { command, exportOf, move, withoutExpiredKey, withoutPositions } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -25,8 +26,7 @@ const firstCommit = "3e99097";
 const lastCommit = "bb3e10a";
 const serve = ["serve", "--listen", "127.0.0.1:0", "--store"];
 
-const fixture = (commit, extension) => new URL(`../../fixtures/format-1/${commit}/${engine}.${extension}`, import.meta.url);
-const readFixture = (commit, extension) => readFileSync(fixture(commit, extension), "utf8");
+const readFixture = (commit, extension) => readSample(commit, `${engine}.${extension}`);
 
 async function oldStore(t, commit = lastCommit) {
   if (usesPostgres) {
@@ -37,7 +37,7 @@ async function oldStore(t, commit = lastCommit) {
   }
   const directory = mkdtempSync(join(tmpdir(), "streamld-it-"));
   t.after(() => rmSync(directory, { recursive: true }));
-  copyFileSync(fixture(commit, "db"), join(directory, "old.db"));
+  copyFileSync(samplePath(commit, "sqlite.db"), join(directory, "old.db"));
   return join(directory, "old.db");
 }
 
@@ -114,12 +114,12 @@ for (const commit of [firstCommit, "3046d72", lastCommit]) {
 
 test("export reads the states of format 1 that are between the fixtures", async (t) => {
   const store = await oldStore(t, firstCommit);
-  const directory = new URL(`../../fixtures/format-1/${engine}-schema/`, import.meta.url);
+  const directory = samplePath(lastCommit, `${engine}-schema`);
   const [, ...additions] = readdirSync(directory)
     .filter((name) => /^\d/.test(name))
     .sort();
   for (const name of additions) {
-    await sql(store, `BEGIN; ${readFileSync(new URL(name, directory), "utf8")} COMMIT;`);
+    await sql(store, `BEGIN; ${readFileSync(join(directory, name), "utf8")} COMMIT;`);
     await assertContents(store, firstCommit);
   }
 });

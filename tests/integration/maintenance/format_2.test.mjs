@@ -12,18 +12,18 @@ import { startGateway } from "../../support/gateway.mjs";
 import { call, publish } from "../../support/http.mjs";
 import { forThisVersion, freshDatabase, psqlOk } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
+import { readSample, samplePath } from "../../support/releases.mjs";
 import { rulePath, setRule } from "../../support/retention.mjs";
 import { command, exportOf } from "../../support/transfer.mjs";
 
-const fixture = (name) => new URL(`../../fixtures/format-2/b1a1582/${name}`, import.meta.url);
 const roles = readFileSync(new URL("../../../store/postgres/sql/roles.sql", import.meta.url), "utf8");
 
 async function assertWhole(store) {
   await command(["verify", store]);
-  assert.equal(await exportOf(store), readFileSync(fixture(`${store.split(":")[0]}.export`), "utf8"));
+  assert.equal(await exportOf(store), readSample("b1a1582", `${store.split(":")[0]}.export`));
 }
 
-async function createDatabase(t, sql = readFileSync(fixture("postgres.sql"), "utf8") + roles) {
+async function createDatabase(t, sql = readSample("b1a1582", "postgres.sql") + roles) {
   const { url, drop } = await freshDatabase();
   t.after(drop);
   await psqlOk(url, await forThisVersion(sql));
@@ -34,7 +34,7 @@ test("SQLite gains the column, and keeps the user's trigger on the view", async 
   const folder = mkdtempSync(join(tmpdir(), "streamld-format-2-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "store.db");
-  copyFileSync(fixture("sqlite.db"), path);
+  copyFileSync(samplePath("b1a1582", "sqlite.db"), path);
   await sqliteOk(
     path,
     "CREATE TABLE audit (name); CREATE TRIGGER mine INSTEAD OF INSERT ON streamld_retention BEGIN INSERT INTO audit VALUES (NEW.stream); END;",

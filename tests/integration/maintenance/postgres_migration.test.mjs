@@ -6,7 +6,7 @@
 // The migration from format 1. The stores are built with that format's own SQL files and functions.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, streamInfo } from "../../support/http.mjs";
@@ -14,12 +14,12 @@ import { logs, succeeds } from "../../support/mirrors.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { forThisVersion, psql, psqlOk, SqlSession } from "../../support/postgres.mjs";
 import { asGateway, createDatabase, dump, schemaOf } from "../../support/postgres_schema.mjs";
+import { readSample, samplePath } from "../../support/releases.mjs";
 import { needsCommand } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
 
-const folder = new URL("../../fixtures/format-1/postgres-schema/", import.meta.url);
-const read = (name) => readFileSync(new URL(name, folder), "utf8");
-const [initial, ...additions] = readdirSync(folder)
+const read = (name) => readSample("bb3e10a", `postgres-schema/${name}`);
+const [initial, ...additions] = readdirSync(samplePath("bb3e10a", "postgres-schema"))
   .filter((name) => /^\d/.test(name))
   .sort()
   .map(read);

@@ -11,24 +11,24 @@ import { publish } from "../../support/http.mjs";
 import { logs } from "../../support/mirrors.mjs";
 import { forThisVersion, psqlOk, sharedServer, withSql } from "../../support/postgres.mjs";
 import { asGateway, createDatabase, openStore, schemaOf } from "../../support/postgres_schema.mjs";
+import { format2Releases, readSample } from "../../support/releases.mjs";
 import { setRule } from "../../support/retention.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { command } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 
-const fixtures = new URL("../../fixtures/format-2/", import.meta.url);
 const sources = new URL("../../../store/postgres/sql/", import.meta.url);
 const read = (folder, name) => readFileSync(new URL(name, folder), "utf8");
 const roles = read(sources, "roles.sql");
 const printedSql = (...flags) => command(["sql", "--engine", "postgres", ...flags]);
-const dumpOf = (release) => forThisVersion(read(fixtures, `${release}/postgres.sql`));
+const dumpOf = (release) => forThisVersion(readSample(release, "postgres.sql"));
 
 // The application owns the schema `public`, and `streamld capture` installs and updates its own objects.
 const foreignObjects = /; Schema: public;|^-- Name: [^(;]*capture/;
 
 test("after `migrate`, the store of each release has the schema of a new store", async (t) => {
   const expected = await schemaOf(await createDatabase(t, await printedSql("--roles")));
-  for (const release of readdirSync(fixtures).filter((name) => name !== "README.md")) {
+  for (const release of ["b1a1582", ...format2Releases]) {
     await t.test(release, async (t) => {
       const url = await createDatabase(t, (await dumpOf(release)) + roles);
 

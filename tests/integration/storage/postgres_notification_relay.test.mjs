@@ -4,16 +4,16 @@
 // While SQL publishers queue for the lock of NOTIFY, one gateway polls and notifies the others instead.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call } from "../../support/http.mjs";
 import { forThisVersion, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { readSample } from "../../support/releases.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 
 // The function that this dump defines always notifies, so a gateway must update it.
-const oldStore = readFileSync(new URL("../../fixtures/format-2/98071e8/postgres.sql", import.meta.url), "utf8");
+const oldStore = readSample("98071e8", "postgres.sql");
 const slowDisk = { commit_delay: 20_000, commit_siblings: 0 };
 const isRelaying = "SELECT count(*) > 0 FROM pg_locks WHERE locktype = 'advisory' AND objid = (-5)::oid AND mode = 'ExclusiveLock'";
 

@@ -4,7 +4,7 @@
 // Settings of a session, a role or a URL that must not weaken the gateway's guarantees.
 
 import assert from "node:assert/strict";
-import { chmodSync, chownSync, readFileSync } from "node:fs";
+import { chmodSync, chownSync } from "node:fs";
 import { test } from "node:test";
 import { makeCertificate } from "../../support/certificate.mjs";
 import { operatorFile } from "../../support/credentials.mjs";
@@ -12,11 +12,12 @@ import { program, startGateway } from "../../support/gateway.mjs";
 import { fill, readAll } from "../../support/http.mjs";
 import { forThisVersion, freshDatabase, PostgresServer, psqlOk, serverUser } from "../../support/postgres.mjs";
 import { run } from "../../support/process.mjs";
+import { readSample } from "../../support/releases.mjs";
 import { until } from "../../support/wait.mjs";
 
 const samples = {
   "a new store": "",
-  "a store of 98071e8": readFileSync(new URL("../../fixtures/format-2/98071e8/postgres.sql", import.meta.url), "utf8"),
+  "a store of 98071e8": readSample("98071e8", "postgres.sql"),
 };
 
 for (const [name, dump] of Object.entries(samples)) {

@@ -12,6 +12,7 @@ import { operatorFile } from "../../support/credentials.mjs";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { fill, publish } from "../../support/http.mjs";
 import { run, sqliteOk } from "../../support/process.mjs";
+import { samplePath } from "../../support/releases.mjs";
 import { python } from "../../support/tools.mjs";
 import { command } from "../../support/transfer.mjs";
 import { until, within } from "../../support/wait.mjs";
@@ -30,7 +31,7 @@ db.executescript(sys.argv[2])`;
 
 function format1Store(t) {
   const path = operatorFile("", t);
-  copyFileSync(new URL("../../fixtures/format-1/3046d72/sqlite.db", import.meta.url), path);
+  copyFileSync(samplePath("3046d72", "sqlite.db"), path);
   return path;
 }
 

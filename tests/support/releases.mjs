@@ -1,0 +1,26 @@
+// The samples of earlier releases, which tests/fixtures/README.md describes.
+
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+export const releases = ["3e99097", "3046d72", "98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1"];
+export const format2Releases = releases.slice(releases.indexOf("98071e8"));
+export const previousRelease = releases.at(-1);
+
+const unpacked = mkdtempSync(join(tmpdir(), "streamld-samples-"));
+process.on("exit", () => rmSync(unpacked, { recursive: true }));
+
+/** Returns the path of a file in a commit's archive. The cases of a test file share it, so copy a store before opening it. */
+export function samplePath(commit, name) {
+  const directory = join(unpacked, commit);
+  if (!existsSync(directory)) {
+    mkdirSync(directory);
+    execFileSync("tar", ["-xzf", fileURLToPath(new URL(`../fixtures/${commit}.tar.gz`, import.meta.url)), "-C", directory]);
+  }
+  return join(directory, name);
+}
+
+export const readSample = (commit, name) => readFileSync(samplePath(commit, name), "utf8");
