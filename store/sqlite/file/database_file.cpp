@@ -102,7 +102,7 @@ std::string obstacle_at(const std::string& path) {
     const std::string folder = folder_of_file(path);
     if (std::filesystem::is_directory(path, none))
         return path + " is a directory; specify a file in it";
-    if (!std::filesystem::exists(folder, none))
+    if (!std::filesystem::exists(folder, none) && !none)
         return path + " cannot be created because there is no directory " + folder +
                "; create it with: mkdir -p " + folder;
     return missing_right(path);

@@ -15,7 +15,8 @@ namespace streamld::store::sqlite {
 void make_shareable_file(const std::string& path) noexcept;
 
 /// Names each of the database, its -wal and its -shm that this process may not write, with its
-/// owner and the command that gives the right. Empty if none is forbidden.
+/// owner and the command that gives the right. If a mount or the directory blocks them all, it
+/// names that instead. Empty if none is forbidden.
 [[nodiscard]] std::string missing_file_rights(const std::string& path);
 
 /// The same, or else for the database's folder.

@@ -11,7 +11,7 @@ import { describe, test } from "node:test";
 import { program, startGateway } from "../../support/gateway.mjs";
 import { call, publish } from "../../support/http.mjs";
 import { run, sqliteOk } from "../../support/process.mjs";
-import { needsCommand } from "../../support/tools.mjs";
+import { needsCommand, needsMount } from "../../support/tools.mjs";
 
 const nobody = ["--reuid=65534", "--regid=65534", "--clear-groups"];
 const no_watches = "echo 0 > /proc/sys/user/max_inotify_instances;";
@@ -53,6 +53,27 @@ describe("the start on a SQLite file", () => {
       assert.deepEqual(named, forbidden);
     }
   });
+
+  const readOnly = "mount --bind -o ro data data";
+  const asService = "export INVOCATION_ID=1";
+  for (const [cause, setUp, store, message] of [
+    ["a volume of root", "cd data", "app.db", /chown 65534 \/\S+\/data /],
+    ["a read-only volume", readOnly, "data/app.db", /\/data is on a read-only mount; .* writable volume/],
+    ["a service's read-only mount", `touch data/app.db; ${readOnly}; ${asService}`, "data/app.db", /ReadWritePaths=\/\S+\/data /],
+    ["a hidden home directory", `chmod 0 data; ${asService}`, "data/shop/app.db", /data\/shop cannot be entered .*ProtectHome/],
+  ])
+    test(`${cause} is named, with its remedy`, { skip: needsMount() }, async (t) => {
+      const dir = await mkdtemp(join(tmpdir(), "streamld-it-"));
+      t.after(() => rm(dir, { recursive: true }));
+      await Promise.all([copyFile(program, join(dir, "streamld")), chmod(dir, 0o755)]);
+      const script = `unset INVOCATION_ID; cd "$0"; mkdir -m 755 data; ${setUp}; exec setpriv "$@"`;
+      const serve = [join(dir, "streamld"), "serve", "--listen", "127.0.0.1:0", "--store", `sqlite:${store}`];
+
+      const end = await run("unshare", ["--mount", "sh", "-ec", script, dir, ...nobody, ...serve]);
+
+      assert.notEqual(end.code, 0);
+      assert.match(end.stderr, message);
+    });
 
   test("without watches it says that it polls", { skip: needsCommand("unshare", "-Ur", "bash", "-c", no_watches) }, async (t) => {
     const gateway = await startGateway(t, { before: ["unshare", "-Ur"], shell: no_watches });
