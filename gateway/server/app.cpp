@@ -111,6 +111,7 @@ private:
             .public_url = reloader_.in_force().api.public_url,
             .is_mirror = !reloader_.in_force().mirror.upstream.empty(),
             .is_replica = reloader_.in_force().hub.replica.is_enabled,
+            .is_in_container = is_in_container(),
         };
     }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <unistd.h>
 
 namespace streamld::app {
 
@@ -12,7 +13,29 @@ const net::listen_address* first_port(const greeting_facts& facts) {
     return port == facts.addresses.end() ? nullptr : &*port;
 }
 
+/// Says what the host of a container needs in order to use the printed URLs.
+std::string container_note(const greeting_facts& facts) {
+    const net::listen_address* const first = first_port(facts);
+    if (!facts.is_in_container || first == nullptr) return {};
+    const std::string port = std::to_string(first->endpoint.port());
+    if (std::ranges::all_of(facts.addresses, &net::listen_address::is_local))
+        return "This gateway runs in a container, and a published port does not reach its loopback "
+               "address.\n"
+               "To connect from the host, start the container with --publish 127.0.0.1:" +
+               port + ':' + port + " and the command\n  serve --listen 0.0.0.0:" + port +
+               (facts.asks_for_tokens ? "\nfollowed by your other options.\n\n"
+                                      : " --insecure-open\nFor other machines, use --tokens "
+                                        "instead of --insecure-open.\n\n");
+    if (!facts.public_url.empty()) return {};
+    return "These URLs have the container's port. If you have published it as another, set "
+           "--public-url.\n\n";
+}
+
 } // namespace
+
+bool is_in_container() noexcept {
+    return ::access("/.dockerenv", F_OK) == 0 || ::access("/run/.containerenv", F_OK) == 0;
+}
 
 std::string url_of(const net::listen_address& at, bool is_secure) {
     if (at.is_unix()) return to_string(at);
@@ -34,7 +57,7 @@ std::string greeting(const greeting_facts& facts) {
     std::ostringstream out;
     for (const net::listen_address& each : facts.addresses)
         out << "listening on " << url_of(each, facts.is_secure) << "\n";
-    out << "\n";
+    out << "\n" << container_note(facts);
     if (!needs_socket) out << "dashboard: " << url << "/\n";
     if (facts.is_replica) {
         out << "This gateway is a read replica. Subscribe here, and publish to the primary.\n\n";

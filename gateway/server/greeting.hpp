@@ -18,7 +18,11 @@ struct greeting_facts {
     std::string public_url = {};  // Where clients reach it, if that is known.
     bool is_mirror = false;       // It rejects publishes to the streams that it copies.
     bool is_replica = false;
+    bool is_in_container = false;
 };
+
+/// Recognizes Docker and Podman.
+[[nodiscard]] bool is_in_container() noexcept;
 
 /// Where clients reach the gateway, as far as that is known: what links begin with.
 [[nodiscard]] std::string base_url(const greeting_facts& facts);

@@ -70,4 +70,14 @@ BOOST_AUTO_TEST_CASE(commands_ask_where_clients_reach_it) {
     BOOST_TEST(!has(socket_only, "dashboard"));
 }
 
+BOOST_AUTO_TEST_CASE(a_container_says_what_its_host_needs) {
+    const std::string plain = greeting_at({"127.0.0.1:8080"}, {.is_in_container = true});
+    const std::string published = greeting_at({"0.0.0.0:8080"}, {.is_in_container = true});
+
+    BOOST_TEST(has(plain, "serve --listen 0.0.0.0:8080 --insecure-open"));
+    BOOST_TEST(has(published, "--public-url"));
+    BOOST_TEST(!has(published, "--insecure-open"));
+    BOOST_TEST(!has(greeting_at({"127.0.0.1:8080"}), "container"));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
