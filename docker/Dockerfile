@@ -14,7 +14,11 @@ COPY web/package.json web/package-lock.json web/
 COPY web/client/package.json web/client/
 COPY web/dashboard/package.json web/dashboard/
 RUN ./dev setup --build
-COPY . .
+# Only a change to these files compiles the gateway again.
+COPY CMakeLists.txt CMakePresets.json LICENSE ./
+COPY store store/
+COPY gateway gateway/
+COPY web web/
 
 FROM source AS build
 RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/data
@@ -23,6 +27,7 @@ RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/d
 
 # Runs the tests that need neither a browser nor a database server. ./dev test --all runs all tests.
 FROM source AS test
+COPY . .
 RUN ./dev build \
     && cmake --build --preset release --target unit_tests contract_tests \
     && ctest --preset release --label-regex 'unit|contract' --exclude-regex postgres

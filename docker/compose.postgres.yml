@@ -6,10 +6,8 @@
 
 services:
   gateway:
-    command: >
-      serve --listen 0.0.0.0:8080 --insecure-open --public-url ${PUBLIC_URL:-https://localhost:8443}
-      --store postgres://streamld@postgres/streamld
     environment:
+      STREAMLD_STORE: postgres://streamld@postgres/streamld
       PGPASSWORD: ${POSTGRES_PASSWORD:-change-me}
     deploy:
       replicas: 2

@@ -16,8 +16,10 @@ services:
       dockerfile: docker/Dockerfile
       target: gateway
     # With --insecure-open, every client that can reach the gateway has full access. Here, these are the proxy and any
-    # services that you add (at http://gateway:8080). Before you add "ports", replace --insecure-open with --tokens.
+    # services that you add (at http://gateway:8080). To serve other machines, add compose.public.yml.
     command: serve --listen 0.0.0.0:8080 --insecure-open --public-url ${PUBLIC_URL:-https://localhost:8443}
+    environment:
+      STREAMLD_ALLOW_ORIGIN: ${STREAMLD_ALLOW_ORIGIN:-}
     volumes:
       - events:/data
     read_only: true

@@ -44,7 +44,7 @@ spec:
       containers:
         - name: gateway
           # Replace this with the name of the image in your registry.
-          image: registry.example/streamld:0.2.0
+          image: registry.example/streamld:0.3.0
           args:
             - serve
             - --listen=0.0.0.0:8080
@@ -79,11 +79,15 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tokens, mountPath: /etc/streamld, readOnly: true }
+            - { name: restore, mountPath: /tmp }
       volumes:
         - name: tokens
           secret:
             secretName: streamld
             defaultMode: 0440
+        # Holds a backup while you restore it.
+        - name: restore
+          emptyDir: {}
   volumeClaimTemplates:
     # The storage class must provide a disk. The gateway refuses a network file system such as NFS.
     - metadata:
