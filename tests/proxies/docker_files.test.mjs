@@ -3,7 +3,7 @@
 // load: long
 //
 // What can be known of docker/ without Docker: every file that is named exists, every stage and volume too, and the rules that
-// keep an open gateway from the world hold. The steps of the Dockerfile are tried by rehearse.mjs, by hand.
+// keep an open gateway from the world hold. ./dev deployments builds and runs the images.
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
