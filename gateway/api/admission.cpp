@@ -142,9 +142,17 @@ void check_address(exchange& request) {
     throw request.shared.limits.refuse(limit::connections_per_address, request.shard.counters);
 }
 
+/// A shortage of memory refuses new readers, but not publishers, whom the budget limits.
+bool is_turned_away(const exchange& request) {
+    const bool is_reader =
+        request.request().method == "GET" && request.path() != "/streamld/status";
+    const net::connection_gate& gate = request.shared.limits.gate;
+    return is_reader || !gate.is_short_of_memory() || gate.is_full();
+}
+
 void check_room(exchange& request) {
     if (is_operation(request.path())) return;
-    if (request.is_surplus)
+    if (request.is_surplus && is_turned_away(request))
         throw request.shared.limits.refuse(limit::connections, request.shard.counters);
     check_address(request);
 }

@@ -60,9 +60,9 @@ bool is_publish_attempt(const exchange& request) {
 }
 
 /// Monitoring and the dashboard's files do not depend on the memory budget. The margin is for the
-/// fields around events that needed no reservation.
-bool needs_reservation(const route& row, const net::response& answer) {
-    return answer.body.size() > 2 * net::small_bytes_max && row.method == "GET" &&
+/// fields around events that were too few to count.
+bool is_counted_response(const route& row, const net::response& answer) {
+    return answer.body.size() > 2 * small_bytes_max && row.method == "GET" &&
            row.needed != auth::right::public_ && row.needed != auth::right::monitor;
 }
 
@@ -80,8 +80,8 @@ retry_with_memory(exchange& request, std::size_t bytes);
         if (request.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
         auto answer = co_await admitted.row->answer(request);
-        if (answer && needs_reservation(*admitted.row, *answer) &&
-            request.http->memory().is_empty())
+        if (answer && is_counted_response(*admitted.row, *answer) &&
+            request.http->memory().bytes() == 0)
             require_response_memory(request, answer->body.size());
         // An outage may have delayed the read.
         if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
@@ -104,14 +104,9 @@ retry_with_memory(exchange& request, std::size_t bytes);
 
 boost::asio::awaitable<bool> retry_with_memory(exchange& request, std::size_t bytes) {
     request.http->memory().release(); // Waiters that hold memory could block each other.
-    const bool has_memory = co_await request.http->reserve(net::memory_use::response, bytes, 0);
-    if (!has_memory) {
-        const problem refusal =
-            request.http->out().is_closed()
-                ? problem(kind::invalid_request, "the client has cancelled the request")
-                : memory_refusal(request);
-        co_return send_response(request, refusal.to_response());
-    }
+    const memory_demand demand{memory_use::response, bytes};
+    const bool has_memory = co_await request.http->hold_memory(demand);
+    if (!has_memory) co_return send_response(request, memory_refusal(request).to_response());
     request.common_headers.clear();
     co_return co_await answer_request(request);
 }

@@ -223,9 +223,17 @@ status_problem slow_store_problem() {
 }
 
 void add_memory_problem(status_problems& found, const shared_limits& limits) {
-    if (limits.memory_refused_at.load() <
-        std::chrono::steady_clock::now() - std::chrono::minutes(1))
-        return;
+    const auto recently = std::chrono::steady_clock::now() - std::chrono::minutes(1);
+    if (limits.memory != nullptr && limits.memory->evicted_at.load() >= recently)
+        found.push_back({
+            .type = "stalled-readers-disconnected",
+            .severity = status_severity::warning,
+            .description = "clients that had stopped reading were disconnected in the last minute, "
+                           "because memory was short",
+            .remedy =
+                "raise the container's memory limit; the clients resume without missing events",
+        });
+    if (limits.memory_refused_at.load() < recently) return;
     found.push_back({
         .type = "memory-budget-exhausted",
         .severity = status_severity::warning,

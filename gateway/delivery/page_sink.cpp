@@ -4,17 +4,6 @@
 
 namespace streamld {
 
-namespace {
-
-/// Returns `bytes` if a page of that size gets no memory, and 0 otherwise.
-std::size_t reserve_page(net::memory_reservation& memory, std::size_t bytes) noexcept {
-    return bytes <= net::small_bytes_max || memory.try_reserve(net::memory_use::response, bytes)
-               ? 0
-               : bytes;
-}
-
-} // namespace
-
 void page_sink::frames(const frame_slice& slice) {
     const std::size_t first_count = count_ == 0 ? std::min(slice.to - slice.from, limit_) : 0;
     if (first_count > 0)
@@ -22,14 +11,8 @@ void page_sink::frames(const frame_slice& slice) {
             slice.block->bytes(slice.from, slice.from + first_count).size() + first_count
         );
     for (std::size_t i = slice.from; i < slice.to && count_ < limit_; ++i) {
-        const std::string_view bytes = slice.block->bytes(i, i + 1);
-        refused_bytes_ = reserve_page(memory_, items_.size() + bytes.size());
-        if (refused_bytes_ > 0) {
-            limit_ = count_;
-            return;
-        }
         if (count_ > 0) items_ += ',';
-        items_ += bytes;
+        items_ += slice.block->bytes(i, i + 1);
         last_ = slice.block->sequence(i);
         ++count_;
     }
@@ -49,9 +32,6 @@ pattern_page_sink::items(const feed_block_ptr& block, std::size_t from, std::siz
         const bool is_gap = item.kind == item_kind::trimmed || item.kind == item_kind::deleted;
         has_refused_item_ |= is_full_ || (is_gap && streams_.contains(item.stream));
         const std::string_view bytes = block->bytes(i, i + 1);
-        if (!has_refused_item_)
-            refused_bytes_ = reserve_page(memory_, events_.json.size() + bytes.size());
-        has_refused_item_ |= refused_bytes_ > 0;
         if (has_refused_item_) return i;
         streams_.insert(item.stream);
         omitted_.add(item.omitted);

@@ -1,10 +1,8 @@
 #pragma once
-// The sinks that collect a page of at most `limit` events and about `bytes_max`. A page
-// also ends before an event for which it cannot reserve memory. Single thread.
+// The sinks that collect a page of at most `limit` events and about `bytes_max`. Single thread.
 
 #include "hub/pattern/feed_block.hpp"
 #include "hub/sink.hpp"
-#include "net/memory_budget.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -16,11 +14,12 @@ namespace streamld {
 
 class page_sink final : public sink {
 public:
-    page_sink(std::size_t limit, std::size_t bytes_max, net::memory_reservation& memory)
+    page_sink(std::size_t limit, std::size_t bytes_max, memory_charge& memory)
         : limit_(limit), bytes_max_(bytes_max), memory_(memory) {}
 
-    /// The size for which there was no memory, or 0.
-    [[nodiscard]] std::size_t refused_bytes() const noexcept { return refused_bytes_; }
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.page = &memory_, .bytes = items_.size(), .events_left = limit_ - count_};
+    }
 
     [[nodiscard]] bool wants_more() const noexcept override {
         return !is_full() && items_.size() < bytes_max_ && !staleness_change_;
@@ -59,8 +58,7 @@ public:
 private:
     std::size_t limit_;
     std::size_t bytes_max_;
-    net::memory_reservation& memory_;
-    std::size_t refused_bytes_ = 0;
+    memory_charge& memory_;
     std::string items_; // EventEnvelopes joined by commas.
     std::size_t count_ = 0;
     bool was_caught_up_ = false;
@@ -76,17 +74,16 @@ class pattern_page_sink final : public sink {
 public:
     /// CloudEvents and WebSocket messages have their signals among the events.
     pattern_page_sink(
-        std::size_t limit,
-        std::size_t bytes_max,
-        wire_format format,
-        net::memory_reservation& memory
+        std::size_t limit, std::size_t bytes_max, wire_format format, memory_charge& memory
     ) noexcept
         : limit_(limit), bytes_max_(bytes_max), memory_(memory),
           has_messages_(format.how == framing::websocket),
           is_one_list_(has_messages_ || format.is_cloud_event()) {}
 
-    /// The size for which there was no memory, or 0.
-    [[nodiscard]] std::size_t refused_bytes() const noexcept { return refused_bytes_; }
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {
+            .page = &memory_, .bytes = events_.json.size(), .events_left = limit_ - events_.size};
+    }
 
     [[nodiscard]] bool is_empty() const noexcept { return streams_.empty(); }
 
@@ -121,8 +118,7 @@ private:
 
     std::size_t limit_;
     std::size_t bytes_max_;
-    net::memory_reservation& memory_;
-    std::size_t refused_bytes_ = 0;
+    memory_charge& memory_;
     list events_;
     list signals_;
     std::set<std::string> streams_;

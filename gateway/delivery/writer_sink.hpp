@@ -21,6 +21,10 @@ public:
 
     [[nodiscard]] bool is_ready() const noexcept final { return out_.is_ready(); }
 
+    void flush() final { out_.flush(); }
+
+    [[nodiscard]] sink_output output() const noexcept override { return {.is_streamed = true}; }
+
     [[nodiscard]] bool is_gone() const noexcept final { return out_.is_closed(); }
 
     [[nodiscard]] ending why_gone() const noexcept final { return out_.why_closed(); }

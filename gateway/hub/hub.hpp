@@ -9,7 +9,12 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <unordered_map>
+
 namespace streamld {
+
+/// For each block that connections are sending, its owner in the memory budget; see reader_memory.
+using batch_index = std::unordered_map<const void*, std::weak_ptr<const void>>;
 
 /// What the hub needs from hub/pattern/, which is a layer above it.
 class feed_owner {
@@ -68,6 +73,7 @@ public:
     tail_follower follower{*this};
     stale_streams stale;
     loss_lookup losses;
+    const std::shared_ptr<batch_index> counted_batches = std::make_shared<batch_index>();
 };
 
 } // namespace streamld

@@ -12,6 +12,13 @@ namespace streamld {
 /// many events.
 inline constexpr std::size_t scanned_events_max = 100'000;
 
+class memory_budget;
+
+/// See batch_size.
+[[nodiscard]] constexpr std::size_t halved(std::size_t size, unsigned times) noexcept {
+    return ((size - 1) >> times) + 1;
+}
+
 struct replica_limits {
     bool is_enabled = false;               // --read-only
     std::chrono::milliseconds wait{5'000}; // --replica-wait
@@ -33,6 +40,7 @@ struct hub_limits {
     std::size_t summary_bytes_max = std::size_t{32} << 20; // For buckets; all shards share it.
     mirrored_streams mirrored = {};
     replica_limits replica = {};
+    memory_budget* memory = nullptr; // Null without a memory limit.
 
     /// A table with fewer keys is found and read in one step, together with other tables.
     [[nodiscard]] std::size_t small_table_keys() const noexcept { return page_events_max / 4 + 1; }

@@ -10,6 +10,8 @@
 
 #include <boost/assert.hpp>
 
+#include <limits>
+
 namespace streamld {
 
 /// A place in a range: the entry and the sequence of a journal_place, or a stream's sequence number
@@ -17,7 +19,18 @@ namespace streamld {
 using range_place = std::pair<std::int64_t, offset_t>;
 
 class feed_block;
+class memory_charge;
 class stream_subscription;
+
+/// Where a sink keeps the events that it takes.
+struct sink_output {
+    bool is_streamed = false; // In a connection, until the client has read them.
+    bool is_copy = false;     // The connection does not share their bytes with other readers.
+    // In a page, which has these bytes and takes this many more events.
+    memory_charge* page = nullptr;
+    std::size_t bytes = 0;
+    std::size_t events_left = std::numeric_limits<std::size_t>::max();
+};
 
 /// The default flow control suits a sink that collects events in memory.
 class sink {
@@ -34,6 +47,11 @@ public:
 
     /// False while the client is slow. The subscription then pauses, and nothing is queued for it.
     [[nodiscard]] virtual bool is_ready() const noexcept { return true; }
+
+    /// Tries to send the queued output now, so that is_ready() shows whether the client keeps up.
+    virtual void flush() {}
+
+    [[nodiscard]] virtual sink_output output() const noexcept { return {}; }
 
     /// The client has disconnected, or has read nothing for too long.
     [[nodiscard]] virtual bool is_gone() const noexcept { return false; }

@@ -21,7 +21,9 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
         if (next == step::shut_down) co_return end(ending::shutdown);
         if (next == step::end_stream) send_signal(signal_kind::ended);
         if (next == step::end_stream || next == step::finish) co_return end(ending::finished);
-        auto waiting = next == step::wait_for_gate ? wait_for_gate() : query_store(next);
+        auto waiting = next != step::wait_for_gate ? query_store(next)
+                       : lacks_memory()            ? wait_for_memory()
+                                                   : wait_for_gate();
         co_await std::move(waiting);
     }
 }
@@ -33,6 +35,7 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
         switch (next) {
         case step::send_cached:
             send_cached();
+            if (memory_) memory_->settle();
             continue;
         case step::signal_caught_up:
             send_signal(signal_kind::caught_up);
@@ -69,6 +72,7 @@ boost::asio::awaitable<void> subscription::query_store(step query) {
         else
             gap = co_await send_stored();
         outage_.end();
+        if (memory_) memory_->settle();
         if (!gap) co_return;
         sink_.signal(*gap);
         hub_.shard_probes().gap_told(reason_of(gap->reason));
@@ -96,6 +100,29 @@ boost::asio::awaitable<void> subscription::wait_for_gate() {
     }
 }
 
+/// A long-poll returns what it has. Any other read stops if the memory stays short.
+boost::asio::awaitable<void> subscription::wait_for_memory() {
+    if (batch_.shrink()) co_return memory_->forget_refusal();
+    const bool is_poll = kind_ == read_kind::long_poll;
+    const auto is_stopped = [this] { return stopped_ || sink_.is_gone() || hub_.is_draining(); };
+    if (!is_poll || !has_sent_items_) co_await memory_->wait(is_stopped);
+    if (!lacks_memory() || sink_.is_gone()) co_return;
+    if (is_poll) memory_->forget_refusal();
+    stop(is_poll ? ending::finished : hub_.is_draining() ? ending::shutdown : ending::store_failed);
+}
+
+unsigned subscription::begin_batch(bool is_shared) noexcept {
+    if (is_shared || round_ || !sink_.output().is_streamed) return 0;
+    return batch_.next(hub_.shard_turn().now());
+}
+
+/// Without the flush, a stalled subscriber would read a second batch before it notices the stall.
+void subscription::end_batch(std::size_t bytes, std::size_t readers) {
+    constexpr std::size_t unflushed_bytes_max = 4096;
+    batch_.note_sent(bytes, readers, hub_.shard_turn().now());
+    if (bytes / readers > unflushed_bytes_max && sink_.is_ready()) sink_.flush();
+}
+
 delivery_state subscription::observe() {
     const client_state client = observe_client();
     if (client != client_state::ready) return {kind_, client};
@@ -115,6 +142,7 @@ client_state subscription::observe_client() const noexcept {
     if (stopped_ || sink_.is_gone()) return client_state::gone;
     if (!sink_.wants_more()) return client_state::satisfied;
     if (!sink_.is_ready()) return client_state::slow;
+    if (lacks_memory()) return client_state::suspended;
     return gate_ == nullptr || gate_->is_open() ? client_state::ready : client_state::suspended;
 }
 
@@ -132,7 +160,8 @@ staleness subscription::observe_staleness() {
 }
 
 subscription::subscription(hub& owner, sink& output, read_kind kind, transport by, bool is_stale)
-    : wakeup_(owner.shard_turn()), hub_(owner), sink_(output), kind_(kind),
+    : wakeup_(owner.shard_turn()), hub_(owner), sink_(output),
+      memory_(reader_memory::create(owner, output)), kind_(kind),
       tracks_staleness_(output.reports_staleness() && !has_fixed_end(kind)),
       has_sent_stale_(is_stale), transport_(by) {
     // A live event costs each subscriber a plain call. The coroutine resumes only for other steps.

@@ -3,9 +3,11 @@
 // from the store otherwise, so a slow subscriber only falls behind. next_step() makes the
 // decisions, and the subclasses for streams and patterns only supply the items. Single thread.
 
+#include "hub/batch_size.hpp"
 #include "hub/hub.hpp"
 #include "hub/next_step.hpp"
 #include "hub/outage.hpp"
+#include "hub/reader_memory.hpp"
 #include "hub/sink.hpp"
 #include "hub/subscriber_list.hpp"
 
@@ -44,6 +46,9 @@ public:
 
     /// Stops the delivery, and lets advance() return. The first reason counts.
     void stop(ending why) noexcept;
+
+    /// True while the next events do not fit in the memory budget.
+    [[nodiscard]] bool lacks_memory() const noexcept { return memory_ && memory_->must_wait(); }
 
     /// Call this at each heartbeat. It signals the position if the cursor has skipped events, so
     /// that a reconnect does not scan them again.
@@ -105,10 +110,17 @@ protected:
     void send_signal(signal_kind kind);
     void recheck_staleness() noexcept;
 
+    /// Call this before a read of the store, and end_batch() after its result was sent. Returns how
+    /// often to halve the page. Pages stay whole if many readers probably share them, as they do
+    /// the rows of a table or a conflated round.
+    [[nodiscard]] unsigned begin_batch(bool is_shared) noexcept;
+    void end_batch(std::size_t bytes, std::size_t readers);
+
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;
     sink& sink_;
-    std::unique_ptr<conflation_round> round_; // Only for a conflated view.
+    std::unique_ptr<conflation_round> round_;     // Only for a conflated view.
+    const std::unique_ptr<reader_memory> memory_; // Null without a budget.
     const read_kind kind_;
     bool has_skipped_ = false; // The cursor is past the last position that the client received.
 
@@ -119,6 +131,7 @@ private:
     [[nodiscard]] staleness observe_staleness();
     boost::asio::awaitable<void> query_store(step query);
     boost::asio::awaitable<void> wait_for_gate();
+    boost::asio::awaitable<void> wait_for_memory();
     ending end(ending why) noexcept;
 
     bool has_sent_items_ = false;
@@ -134,6 +147,7 @@ private:
     std::optional<std::int64_t> repair_end_;
     const delivery_gate* gate_ = nullptr;
     outage outage_;
+    batch_size batch_;
 };
 
 } // namespace streamld

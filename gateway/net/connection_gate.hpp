@@ -44,11 +44,13 @@ public:
     }
 
     /// There are more than can be served. What waits for a request then makes room soon.
-    [[nodiscard]] bool is_crowded() const noexcept {
+    [[nodiscard]] bool is_crowded() const noexcept { return is_short_of_memory() || is_full(); }
+
+    [[nodiscard]] bool is_full() const noexcept {
         std::size_t served = connections();
         for (const probes* const shard : shards_)
             served += shard->additional_streams.value();
-        return is_short_of_memory() || served > served_max();
+        return served > served_max();
     }
 
 private:

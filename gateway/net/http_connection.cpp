@@ -201,11 +201,6 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
         co_return body_state::too_large;
     }
     const auto length = static_cast<std::size_t>(heard_->head.content_length.value_or(0));
-    if (length > small_bytes_max && memory_.budget() != nullptr) {
-        const bool has_memory = co_await reserve(memory_use::request, length, 0);
-        if (!has_memory) co_return body_state::no_memory;
-        heard_->body.reserve(length);
-    }
     send_continue();
     body_end_ = wire::clock::now() + body_timeouts_max * limits().body_timeout;
     auto reading =
@@ -214,15 +209,8 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
     link_->clear_deadline();
     has_read_body_ = outcome == body_state::ready;
     if (!has_read_body_) outlook_ = outlook::refused;
+    if (!has_read_body_) free_text(heard_->body);
     co_return outcome;
-}
-
-asio::awaitable<bool>
-http_connection::reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) {
-    const auto gives_up = [this, since = wire::clock::now()](wire::clock::time_point now) {
-        return link_->out.is_closed() || now - since >= memory_.budget()->patience;
-    };
-    return memory_.reserve(use, bytes, bytes_max, link_->context, gives_up);
 }
 
 void http_connection::send_continue() {
@@ -265,33 +253,41 @@ body_part http_connection::take_body_part(std::string& into) {
     return progress == chunked_decoder::progress::done ? body_part::last : body_part::broken;
 }
 
-asio::awaitable<wire::received>
+/// Returns `ready` if more has arrived.
+asio::awaitable<body_state>
 http_connection::receive_body(std::string& into, std::size_t bytes_max) {
+    if (memory_.budget() != nullptr && heard_->body.size() >= small_bytes_max) {
+        const memory_demand demand = body_demand();
+        const bool has_memory = co_await hold_memory(demand);
+        if (!has_memory) co_return body_state::no_memory;
+        // This avoids copies, and the pages take no memory until they are written.
+        heard_->body.reserve(heard_->head.content_length.value_or(0));
+    }
     const auto now = wire::clock::now();
-    if (now >= body_end_) co_return wire::received::timed_out;
+    if (now >= body_end_) co_return body_state::timed_out;
     // What was there when the time of the last wait was over may have come long before.
     const auto heard_at = link_->has_timed_out() ? now - link_->silence() : now;
     link_->set_deadline(std::min(heard_at + limits().body_timeout, body_end_));
     const auto outcome = co_await link_->receive(into, bytes_max);
-    co_return outcome;
+    if (outcome == wire::received::timed_out) co_return body_state::timed_out;
+    co_return outcome == wire::received::left ? body_state::cut : body_state::ready;
 }
 
 asio::awaitable<body_state> http_connection::read_sized_body(std::size_t bytes) {
     const auto at_hand = std::min(bytes, input_.size());
     heard_->body.assign(input_, 0, at_hand);
     input_.erase(0, at_hand);
-    auto outcome = wire::received::more;
+    auto outcome = body_state::ready;
     // One that fits into a packet comes whole, mostly, and needs no further call.
     bool is_in_pieces = bytes - heard_->body.size() > packet_bytes;
-    while (heard_->body.size() < bytes && outcome == wire::received::more) {
+    while (heard_->body.size() < bytes && outcome == body_state::ready) {
         const std::size_t missing = bytes - heard_->body.size();
         if (is_in_pieces) link_->wait_for(missing);
         outcome = co_await receive_body(heard_->body, missing);
         is_in_pieces |= heard_->body.size() < bytes;
     }
     if (is_in_pieces) link_->wait_for(1);
-    if (outcome == wire::received::timed_out) co_return body_state::timed_out;
-    co_return outcome == wire::received::left ? body_state::cut : body_state::ready;
+    co_return outcome;
 }
 
 asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes_max) {
@@ -303,14 +299,8 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
         if (progress == chunked_decoder::progress::done) co_return body_state::ready;
         if (progress == chunked_decoder::progress::malformed) co_return body_state::malformed;
         if (progress == chunked_decoder::progress::too_large) co_return body_state::too_large;
-        if (heard_->body.size() > small_bytes_max && memory_.budget() != nullptr) {
-            const bool has_memory =
-                co_await reserve(memory_use::request, heard_->body.size(), bytes_max);
-            if (!has_memory) co_return body_state::no_memory;
-        }
         const auto outcome = co_await receive_body(input_, scratch::bytes);
-        if (outcome == wire::received::timed_out) co_return body_state::timed_out;
-        if (outcome == wire::received::left) co_return body_state::cut;
+        if (outcome != body_state::ready) co_return outcome;
     }
 }
 
@@ -339,9 +329,9 @@ bool http_connection::can_keep_alive() {
     std::string text = response_head(answer, framing, has_body ? answer.body : std::string_view());
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
-    const bool is_reserved = !memory_.is_empty();
-    if (is_reserved) free_text(heard_->body);
-    link_->out.push(is_reserved ? memory_.attach_to(std::move(text)) : make_piece(std::move(text)));
+    const bool is_counted = memory_.bytes() > 0;
+    if (is_counted) free_text(heard_->body);
+    link_->out.push(is_counted ? counted_response(std::move(text)) : make_piece(std::move(text)));
     if (framing.keeps_alive) return;
     phase_ = phase::ending;
     waits_since_ = wire::clock::now();

@@ -58,9 +58,6 @@ public:
 
     [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
 
-    boost::asio::awaitable<bool>
-    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) override;
-
     /// An unread request body closes the connection, unless it is small. Call read_head() next.
     void respond(response&& answer) override;
 
@@ -121,7 +118,7 @@ private:
     head_state refuse(int status, std::string detail);
     boost::asio::awaitable<body_state> read_sized_body(std::size_t bytes);
     boost::asio::awaitable<body_state> read_chunked_body(std::size_t bytes_max);
-    boost::asio::awaitable<wire::received> receive_body(std::string& into, std::size_t bytes_max);
+    boost::asio::awaitable<body_state> receive_body(std::string& into, std::size_t bytes_max);
     void send_continue();
     body_part take_body_part(std::string& into);
     void watch_peer();

@@ -2,8 +2,8 @@
 // One request and its response, independent of the HTTP version. Handlers know only this interface.
 // A response that outlives its handler takes ownership of the object. Single thread.
 
+#include "base/memory_budget.hpp"
 #include "net/address_counts.hpp"
-#include "net/memory_budget.hpp"
 #include "net/request.hpp"
 #include "net/response.hpp"
 #include "net/stream_writer.hpp"
@@ -18,13 +18,13 @@ enum class body_part { more, last, broken };
 
 class http_stream {
 public:
-    explicit http_stream(const memory_budget* budget) noexcept : memory_(budget) {}
+    explicit http_stream(memory_budget* budget) noexcept : memory_(budget) {}
 
     virtual ~http_stream() = default;
 
     [[nodiscard]] virtual const request& current() const noexcept = 0;
     /// Reads the whole request body into body(), after sending 100 Continue if that is expected.
-    /// It reserves the memory of a large body.
+    /// A large body counts in the memory budget as it arrives.
     virtual boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) = 0;
     /// The same without waiting. If it returns false, call read_body().
     [[nodiscard]] virtual bool take_arrived_body(std::size_t bytes_max) = 0;
@@ -37,12 +37,16 @@ public:
     /// For a handler that works for long before it responds. It can cost a system call.
     [[nodiscard]] virtual bool has_client_left() { return out().is_closed(); }
 
-    /// It covers the request's body until respond(), and then the response until it is sent.
-    [[nodiscard]] memory_reservation& memory() noexcept { return memory_; }
+    /// It counts the request's body until respond(), and then the response until it is sent.
+    [[nodiscard]] memory_charge& memory() noexcept { return memory_; }
 
-    /// Waits for that memory. Returns false if the budget's patience ends or the client has left.
-    virtual boost::asio::awaitable<bool>
-    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) = 0;
+    /// Waits until memory() holds the demand. Returns false if the budget's patience ends or the
+    /// client has left.
+    boost::asio::awaitable<bool> hold_memory(memory_demand demand) {
+        return memory_.hold(demand, [this](memory_budget::clock::duration waited) {
+            return out().is_closed() || waited >= memory_.budget()->patience;
+        });
+    }
 
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
     virtual void respond(response&& answer) = 0;
@@ -80,7 +84,23 @@ public:
     virtual void turn_away() noexcept = 0;
 
 protected:
-    memory_reservation memory_;
+    /// A large body counts together with its next read.
+    [[nodiscard]] memory_demand body_demand() noexcept {
+        const std::size_t bytes = body().size();
+        return {memory_use::large_request, bytes >= small_bytes_max ? bytes + small_bytes_max : 0};
+    }
+
+    /// Passes the request's charge to its response, which releases it when it has been sent.
+    [[nodiscard, gnu::noinline]] piece counted_response(std::string text) {
+        memory_.set(memory_use::response, text.size() > small_bytes_max ? text.size() : 0);
+        if (memory_.bytes() == 0) return make_piece(std::move(text));
+        using counted_text = std::pair<std::string, memory_charge>;
+        const auto owner =
+            std::make_shared<const counted_text>(std::move(text), std::move(memory_));
+        return {owner, owner->first};
+    }
+
+    memory_charge memory_;
 };
 
 } // namespace streamld::net

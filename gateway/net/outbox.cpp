@@ -45,6 +45,7 @@ void outbox::push(piece whole) {
     if (pending_bytes_ == 0) last_progress_ = last_push_;
     if (is_chunked_ && !is_in_chunk_) open_chunk();
     pending_bytes_ += whole.bytes.size();
+    if (sender_.is_pacing() && !waiting_) wait_for_socket();
     if (!waiting_) sender_.add(*this);
     const bool has_neighbour = pieces_.size() > (is_in_chunk_ ? chunk_at_ : 0);
     if (has_neighbour && pieces_.back().owner && pieces_.back().owner == whole.owner) {
@@ -187,6 +188,7 @@ void outbox::drop_sent(std::size_t bytes) noexcept {
 }
 
 void outbox::drop_all() noexcept {
+    is_blocked_ = false;
     pending_bytes_ = 0;
     front_ = 0;
     front_sent_ = 0;
@@ -202,7 +204,8 @@ void outbox::release_pieces() noexcept {
     std::construct_at(&pieces_);
 }
 
-void outbox::wait_for_socket() {
+[[gnu::noinline]] void outbox::wait_for_socket() {
+    is_blocked_ = true;
     waiting_ = std::make_shared<outbox*>(this);
     socket_.async_wait(
         asio::ip::tcp::socket::wait_write,

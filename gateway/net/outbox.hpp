@@ -46,7 +46,7 @@ public:
     void flush() override;
 
     [[nodiscard]] bool is_ready() const noexcept override {
-        return !is_closed() && pending_bytes_ < high_water_;
+        return !is_closed() && !is_blocked_ && pending_bytes_ < high_water_;
     }
 
     [[nodiscard]] bool is_closed() const noexcept override { return is_closed_ || is_sealed_; }
@@ -126,6 +126,7 @@ private:
     std::size_t pending_bytes_ = 0;
     bool is_closed_ = false;
     bool is_sealed_ = false;
+    bool is_blocked_ = false;   // From a full socket until the queue is empty.
     bool awaits_empty_ = false; // Somebody is in drained().
     bool is_chunked_ = false;
     bool is_in_chunk_ = false; // One is being pushed.

@@ -41,6 +41,14 @@ public:
     /// overtakes the backlog.
     void add(outbox& from);
 
+    /// A send can fill a packet of 64 KiB beyond the kernel's high-water mark. While the flag is
+    /// set, outboxes avoid that by first waiting until their socket is writable.
+    void pace_while(const std::atomic<bool>& flag) noexcept { is_pacing_ = &flag; }
+
+    [[nodiscard]] bool is_pacing() const noexcept {
+        return is_pacing_ != nullptr && is_pacing_->load(std::memory_order_relaxed);
+    }
+
     /// The time of a push. The outboxes that leave in one turn share one reading of the clock.
     [[nodiscard]] std::chrono::steady_clock::time_point push_time() noexcept {
         if (waiting_.empty()) push_time_ = turn_.now();
@@ -70,6 +78,7 @@ private:
 
     turn& turn_;
     probes& probes_;
+    const std::atomic<bool>* is_pacing_ = nullptr;
     turn::task task_;
     turn::task slice_task_;
     line waiting_;

@@ -14,21 +14,19 @@ std::string size_line_of(std::size_t bytes) {
     return std::string(digits.begin(), written.ptr) + "\r\n";
 }
 
-bool is_same(const piece& one, const piece& other) noexcept {
-    return one.bytes.data() == other.bytes.data() && one.bytes.size() == other.bytes.size() &&
-           one.owner == other.owner;
-}
-
 } // namespace
 
 piece shared_chunks::whole(const piece& text) {
-    if (!is_same(text, text_)) {
+    const bool is_same = text.bytes.data() == text_.data() && text.bytes.size() == text_.size() &&
+                         !owner_.owner_before(text.owner) && !text.owner.owner_before(owner_);
+    if (!is_same) {
         std::string chunk = size_line_of(text.bytes.size());
         chunk.reserve(chunk.size() + text.bytes.size() + end_of_chunk.size());
         chunk += text.bytes;
         chunk += end_of_chunk;
         whole_ = make_piece(std::move(chunk));
-        text_ = text;
+        text_ = text.bytes;
+        owner_ = text.owner;
     }
     return whole_;
 }

@@ -24,7 +24,8 @@ public:
     static constexpr std::string_view last_chunk = "0\r\n\r\n";
 
 private:
-    piece text_; // Kept, so that no other text can take its address.
+    std::string_view text_;
+    std::weak_ptr<const void> owner_; // Distinguishes the text from a later one at its address.
     piece whole_;
     std::size_t bytes_ = 0;
     piece size_line_;

@@ -25,7 +25,7 @@ public:
     /// Tries to send the queued bytes now.
     virtual void flush() = 0;
 
-    /// False while too many bytes are queued, and after a close.
+    /// False while queued bytes wait for the client or are too many, and after a close.
     [[nodiscard]] virtual bool is_ready() const noexcept = 0;
     [[nodiscard]] virtual bool is_closed() const noexcept = 0;
     [[nodiscard]] virtual ending why_closed() const noexcept = 0;

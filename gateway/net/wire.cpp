@@ -144,6 +144,12 @@ void wire::tick(clock::time_point now) {
         out.close(ending::timed_out);
         expire();
     }
+    if (context.evicts(out.stuck_since())) {
+        error_code ignored; // After an orderly close, the kernel would keep the unsent data.
+        socket.set_option(tcp::socket::linger(true, 0), ignored);
+        out.close(ending::stuck);
+        expire();
+    }
     if (on_tick) on_tick(now);
     if (out.is_stuck(now, context.limits.write_timeout)) out.close(ending::stuck);
 }

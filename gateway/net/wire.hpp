@@ -3,10 +3,10 @@
 // upgrade: the socket, the way out, and one clock for all deadlines. Single thread; owned by the
 // connection that speaks. Counts the connection in the probes.
 
+#include "base/memory_budget.hpp"
 #include "base/watchdog.hpp"
 #include "net/address_counts.hpp"
 #include "net/connection_limits.hpp"
-#include "net/memory_budget.hpp"
 #include "net/outbox.hpp"
 #include "net/peer_life.hpp"
 
@@ -36,7 +36,15 @@ struct connection_context {
     sender& shard_sender;
     const connection_limits& limits;
     const tls_identity* identity = nullptr; // Where clients speak TLS.
-    const memory_budget* memory = nullptr;  // Null if the gateway has no memory limit.
+    memory_budget* memory = nullptr;        // Null if the gateway has no memory limit.
+
+    /// Returns true if a client that has read nothing since then must be disconnected to free
+    /// memory.
+    [[nodiscard]] bool evicts(std::chrono::steady_clock::time_point stalled_since) const noexcept {
+        if (memory == nullptr || stalled_since > memory->evicts_stalled_since.load()) return false;
+        memory->evicted_at = shard_turn.now();
+        return true;
+    }
 };
 
 /// For reading without keeping a buffer ready: one a thread, never kept over an await.

@@ -8,7 +8,6 @@
 #include "server/capture_repairer.hpp"
 #include "server/connection_budget.hpp"
 #include "server/health_monitor.hpp"
-#include "server/memory_watch.hpp"
 #include "server/mirror_thread.hpp"
 #include "server/revocation_follower.hpp"
 #include "server/store_start.hpp"
@@ -74,7 +73,7 @@ gateway::gateway(
                                                               return metrics_text(filter);
                                                           },
                                                   } {
-    services_.limits.memory = memory_.budget();
+    services_.limits.memory = memory_.get();
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
@@ -106,7 +105,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<threaded_service<journal_follower&>>(until_exit, services_.journal);
     list.add<health_monitor>({}, loop, *store::health_of(engine));
-    list.add<memory_watch>(until_exit, loop, services_.limits.gate);
+    list.add<memory_watch>(until_exit, loop, services_.limits.gate, memory_.get());
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);
     if (!settings.mirror.upstream.empty()) {
         const auto expire_lease = [this] { who_.revocations()->expire_lease(); };
@@ -164,7 +163,6 @@ void gateway::set_limits(const config& now) {
     services_.limits.gate.set_bounds(bounds_of_connections(now.connections_max, descriptors_));
     services_.limits.by_address.set_limit(now.connections_per_address_max);
     services_.limits.rates.set_limit(now.publishes_per_second_max);
-    memory_.configure(now.api);
     services_.limits.waiting.most = now.waiting_publishes_max;
 }
 
@@ -201,7 +199,7 @@ std::string gateway::metrics_text(const metrics_filter& is_visible) const {
         "bucket_cache_bytes", "Memory used by the cached summaries of buckets.", summaries_.bytes()
     );
     return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
-           caches.take() + memory_.metrics() + background_.metrics(is_visible);
+           caches.take() + background_.metrics(is_visible);
 }
 
 } // namespace streamld::app

@@ -12,7 +12,7 @@
 #include "schemas/schema_registry.hpp"
 #include "server/drain.hpp"
 #include "server/key_refresher.hpp"
-#include "server/memory_pools.hpp"
+#include "server/memory_watch.hpp"
 #include "server/open_addresses.hpp"
 #include "server/service_list.hpp"
 #include "server/shard.hpp"
@@ -79,7 +79,7 @@ private:
 
     // In the order in which they are built; they go in reverse.
     const std::size_t descriptors_;
-    memory_pools memory_{memory_limit({})}; // It outlives the shards.
+    const std::unique_ptr<memory_budget> memory_ = make_memory_budget(); // It outlives the shards.
     const std::function<reload_figures()> reloads_;
     const std::unique_ptr<net::tls_identity> identity_; // Null: ports speak plain HTTP.
     auth::authenticator who_;

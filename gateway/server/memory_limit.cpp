@@ -33,12 +33,16 @@ void limit_retained_memory() {
 #endif
 }
 
-bool is_memory_short() {
-    const std::optional<std::uint64_t> limit = memory_limit({});
-    const auto is_short = [&limit] { return own_bytes() > *limit / 10 * 9; };
-    if (!limit || !is_short()) return false;
-    release_free_memory();
-    return is_short();
+std::optional<memory_usage> measure_memory(const control_groups& groups) {
+    const auto limit = memory_limit(groups);
+    if (!limit) return std::nullopt;
+    memory_usage usage{static_cast<std::int64_t>(*limit), static_cast<std::int64_t>(own_bytes())};
+    for (const std::filesystem::path& group : groups.folders_of("memory")) {
+        std::ifstream lines(group / "memory.stat");
+        for (std::string name; lines >> name;)
+            if (name == "sock" && lines >> usage.sockets) return usage;
+    }
+    return usage;
 }
 
 } // namespace streamld::app

@@ -13,7 +13,14 @@ void release_free_memory();
 /// return. By default, glibc raises that bound to twice the largest block that was ever freed.
 void limit_retained_memory();
 
-/// Nine tenths are in use, also after freed memory was given back.
-[[nodiscard]] bool is_memory_short();
+/// In bytes. The file cache does not count, because the kernel can drop it.
+struct memory_usage {
+    std::int64_t limit = 0;
+    std::int64_t process = 0;
+    std::int64_t sockets = 0; // Only cgroup v2 charges their buffers to the limit.
+};
+
+/// Returns nothing if no limit can be read.
+[[nodiscard]] std::optional<memory_usage> measure_memory(const control_groups& groups);
 
 } // namespace streamld::app

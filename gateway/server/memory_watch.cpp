@@ -1,37 +1,134 @@
 #include "server/memory_watch.hpp"
 
 #include "base/log.hpp"
+#include "metrics/metric_writer.hpp"
 #include "server/memory_limit.hpp"
+
+#include <algorithm>
+#include <cmath>
 
 namespace streamld::app {
 
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A crowd can take about a tenth of the limit in this time.
+std::chrono::milliseconds measuring_interval(const memory_budget* budget) {
+    if (budget == nullptr) return 1s;
+    return std::chrono::milliseconds(std::clamp<std::size_t>(budget->capacity >> 20U, 40, 1000));
+}
+
+} // namespace
+
+std::unique_ptr<memory_budget> make_memory_budget(const control_groups& groups) {
+    constexpr std::uint64_t idle_process_bytes = std::uint64_t{12} << 20U;
+    const auto limit = memory_limit(groups);
+    if (!limit) return nullptr;
+    return std::make_unique<memory_budget>(
+        *limit / 3 - std::min(idle_process_bytes, *limit / 6), 5s
+    );
+}
+
 memory_watch::memory_watch(
-    boost::asio::io_context& loop, net::connection_gate& gate, const control_groups& groups
+    boost::asio::io_context& loop,
+    net::connection_gate& gate,
+    memory_budget* budget,
+    control_groups groups
 )
     : periodic_task(
           loop,
-          {"app", "cannot check the memory", std::chrono::seconds(1)},
+          {"app", "cannot check the memory", measuring_interval(budget)},
           [this] { return run_round(); }
       ),
-      gate_(gate), has_limit_(memory_limit(groups).has_value()) {
+      gate_(gate), budget_(budget), groups_(std::move(groups)) {
     limit_retained_memory();
 }
 
-void memory_watch::poll() {
-    // glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
-    constexpr unsigned looks_between_trims = 15;
-    if (++looks_ % looks_between_trims == 0) release_free_memory();
-    const bool is_short = has_limit_ && is_memory_short();
+void memory_watch::poll(clock::time_point now) {
+    if (now - trimmed_at_ >= 15s) trim(now);
+    if (budget_ == nullptr) return;
+    auto usage = measure_memory(groups_);
+    if (!usage) return; // A process without a free descriptor cannot measure.
+    const auto above = [&](std::int64_t percent) {
+        return usage->process + usage->sockets - usage->limit / 100 * percent;
+    };
+    const bool has_long_wait = budget_->has_long_wait();
+    // Freed memory must not count against anyone, but a trim blocks the threads that allocate.
+    const bool has_grown = usage->process > trimmed_bytes_ + usage->limit / 16;
+    const bool is_due = (has_long_wait || above(80) > 0) && now - trimmed_at_ >= 500ms;
+    if (above(50) > 0 && (has_grown || is_due)) {
+        trim(now);
+        usage = measure_memory(groups_).value_or(*usage);
+        trimmed_bytes_ = usage->process;
+    }
+    trimmed_bytes_ = std::min(trimmed_bytes_, usage->process);
+    budget_->set_free_bytes(-above(85));
+    budget_->paces_sends = usage->sockets > usage->limit / (above(70) > 0 ? 64 : 8);
+    const bool do_readers_block =
+        has_long_wait && budget_->used(memory_use::response) > budget_->capacity / 4;
+    evict_stalled(do_readers_block || above(80) > 0, above(90) > 0, now);
+    refuse_readers(above(90) > 0);
+}
+
+/// glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
+void memory_watch::trim(clock::time_point now) {
+    release_free_memory();
+    trimmed_at_ = now;
+}
+
+/// While memory stays short, the write timeout keeps halving, so the longest stalls end first. TCP
+/// reports the progress of a slow reader only in large steps, which can be ten seconds apart.
+void memory_watch::evict_stalled(bool is_needed, bool is_urgent, clock::time_point now) {
+    if (!is_needed) relaxed_at_ = now;
+    const auto halved = 60s * std::exp2((relaxed_at_ - now) / (is_urgent ? 0.1s : 0.5s));
+    const auto timeout = std::max<clock::duration>(
+        std::chrono::duration_cast<clock::duration>(halved), is_urgent ? 2s : 15s
+    );
+    budget_->evicts_stalled_since = is_needed ? now - timeout : clock::time_point::min();
+    const clock::time_point last = budget_->evicted_at;
+    if (std::exchange(logged_eviction_, last) != last)
+        eviction_warning_.happened(
+            "app",
+            "disconnecting clients that have stopped reading, because memory is short; raise the "
+            "container's memory limit"
+        );
+}
+
+void memory_watch::refuse_readers(bool is_short) {
     if (is_short && !gate_.is_short_of_memory())
         log::write(
             log::level::warning,
             "app",
-            "memory is nearly exhausted, so new clients are refused; raise the container's "
+            "memory is nearly exhausted, so new readers are refused; raise the container's "
             "memory limit or lower --max-connections"
         );
     if (!is_short && gate_.is_short_of_memory())
-        log::write(log::level::info, "app", "memory is available again; accepting new clients");
+        log::write(log::level::info, "app", "memory is available again; accepting new readers");
     gate_.set_short_of_memory(is_short);
+}
+
+std::string memory_watch::metrics(const metrics_filter& /*is_visible*/) const {
+    constexpr std::array pools{
+        std::pair("small_requests", memory_use::small_request),
+        std::pair("large_requests", memory_use::large_request),
+        std::pair("responses", memory_use::response)};
+    metric_writer out;
+    out.family(
+        "memory_budget_bytes",
+        "gauge",
+        "Size of the memory budget, which the pools share, or 0 if the gateway has no memory limit."
+    );
+    for (const auto& [name, use] : pools)
+        out.sample(label("pool", name), budget_ != nullptr ? budget_->capacity : 0);
+    out.family(
+        "memory_reserved_bytes",
+        "gauge",
+        "Bytes that requests and subscribers hold in each pool of the memory budget."
+    );
+    for (const auto& [name, use] : pools)
+        out.sample(label("pool", name), budget_ != nullptr ? budget_->used(use) : 0);
+    return out.take();
 }
 
 } // namespace streamld::app

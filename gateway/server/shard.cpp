@@ -50,6 +50,7 @@ shard::shard(
           }
       }) {
     port_context_.identity = identity;
+    if (shared.limits.memory != nullptr) sender_.pace_while(shared.limits.memory->paces_sends);
 }
 
 shard::~shard() = default;

@@ -70,7 +70,7 @@ BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
 BOOST = {
     "store": BOOST_SMALL | {"json"},
     **{folder: BOOST_SMALL | {"pfr"} for folder in LAYERS if folder.startswith("store/")},
-    "gateway/base": BOOST_SMALL | {"intrusive"},
+    "gateway/base": BOOST_SMALL | {"intrusive", "scope_exit"},
 }
 
 # header: the files that may include it

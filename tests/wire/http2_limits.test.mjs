@@ -295,7 +295,7 @@ describe("HTTP/2 in normal use reaches no limit", () => {
   });
 });
 
-test("buffered_bytes: pages and large bodies wait for memory, but other requests continue", async (t) => {
+test("buffered_bytes: pages wait for memory, but other requests continue", async (t) => {
   const gateway = await startGateway(t, withProxy());
   await publishBatch(gateway, "large", Array(8).fill(`"${"x".repeat(1_000_000)}"`));
   const client = await openHttp2(t, gateway, { connectionWindow: int31Max });
@@ -306,17 +306,15 @@ test("buffered_bytes: pages and large bodies wait for memory, but other requests
   const page = requestPage();
   await until(async () => (await metric(gateway, "streamld_http2_limits_total")) === 2, "two long waits");
   const batch = client.request(publishFields("batch", { "content-type": "application/json" }));
-  const upload = client.upload(batch, `"${"x".repeat(200_000)}"`, END_STREAM);
-  await until(async () => (await metric(gateway, "streamld_http2_limits_total")) === 3, "three long waits");
 
+  await client.upload(batch, `"${"x".repeat(200_000)}"`, END_STREAM);
+  await batch.expectResponse(201);
   await client.publish("small", "hello").expectResponse(201);
   await client.subscribe("small").expect(200);
   await client.get(at("small", "/events")).expectResponse(200);
-  assert.deepEqual([page.history, batch.history], [[], []]);
+  assert.deepEqual(page.history, []);
   client.send(reset(cancelled.id), reset(1), reset(3));
   await page.expect(200);
-  await upload;
-  await batch.expectResponse(201);
 });
 
 test("useless_frames: a client may return its window after every 4 KiB, as Go does", async (t) => {

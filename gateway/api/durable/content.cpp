@@ -95,7 +95,7 @@ make_append(const exchange& request, const content_type& type, std::string body)
         append.events = messages_of(body, request.shard.settings);
     else
         append.events.emplace_back(std::move(body));
-    reserve_events(request, append.events.size());
+    count_event_memory(request, append.events.size());
     // Now, or it would fail the others of its commit.
     if (!append.events.empty()) store::require_valid(append);
     return append;

@@ -32,7 +32,15 @@ public:
 
     void frames(const frame_slice& slice) override {
         reported_ = progress_at(slice.last());
-        out_.push_copy(text_.data(slice.bytes()) + text_.control(slice.last(), *reported_));
+        // The copy counts in the memory budget for as long as it keeps the block.
+        const auto copy = std::make_shared<const std::pair<std::string, block_ptr>>(
+            text_.data(slice.bytes()) + text_.control(slice.last(), *reported_), slice.block
+        );
+        out_.push({copy, copy->first});
+    }
+
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.is_streamed = true, .is_copy = true};
     }
 
     void signal(const read_signal& signal) override {

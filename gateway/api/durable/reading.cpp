@@ -1,6 +1,5 @@
 #include "api/durable/reading.hpp"
 
-#include "api/exchange/memory.hpp"
 #include "api/read/bounded_read.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
@@ -12,20 +11,18 @@ namespace streamld::api::durable {
 namespace {
 
 struct part_sink final : sink {
-    part_sink(const content_type& type, net::memory_reservation& reserved) noexcept
-        : content(type), memory(reserved) {}
+    part_sink(const content_type& type, memory_charge& charge) noexcept
+        : content(type), memory(charge) {}
 
     [[nodiscard]] bool wants_more() const noexcept override {
-        return content.bytes() < part_bytes_max && refused_bytes == 0;
+        return content.bytes() < part_bytes_max;
     }
 
-    void frames(const frame_slice& slice) override {
-        const std::size_t bytes = content.bytes() + slice.bytes().size();
-        if (!memory.try_reserve(net::memory_use::response, bytes)) refused_bytes = bytes;
-        if (refused_bytes > 0) return;
-        content.add(slice.bytes());
-        last = slice.last();
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.page = &memory, .bytes = content.bytes()};
     }
+
+    void frames(const frame_slice& slice) override { content.add(slice.bytes()); }
 
     void signal(const read_signal& signal) override {
         if (signal.kind == signal_kind::gap) found_gap = signal;
@@ -33,9 +30,7 @@ struct part_sink final : sink {
     }
 
     read_content content;
-    net::memory_reservation& memory;
-    std::size_t refused_bytes = 0;
-    offset_t last = 0;
+    memory_charge& memory;
     std::optional<read_signal> found_gap;
     bool has_ended = false;
 };
@@ -69,10 +64,7 @@ collect_part(exchange& request, const read_start& start, opened_read opened) {
 
     if (output.found_gap) throw lost_place(output.found_gap->reason, output.found_gap->bounds);
     const auto& source = read.source<stream_subscription>();
-    // A long-poll returns what it has, because a repeated `now` would skip the refused events.
-    if (output.refused_bytes > 0 && !waits) throw memory_needed(output.refused_bytes);
-    part.through =
-        output.refused_bytes > 0 ? std::max(start.after, output.last) : source.position();
+    part.through = source.position();
     part.body = output.content.take();
     if (waits) {
         part.bounds.head = source.bounds().head;

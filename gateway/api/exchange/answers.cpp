@@ -143,12 +143,10 @@ void refuse_while_draining(const exchange& request, std::string_view what) {
 
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max) {
     auto state = co_await request.http->read_body(bytes_max);
-    net::memory_reservation& memory = request.http->memory();
-    if (state == net::body_state::ready && memory.budget() != nullptr) {
-        const std::size_t bytes = request.http->body().size();
-        const bool has_memory = co_await request.http->reserve(net::memory_use::request, bytes, 0);
+    if (state == net::body_state::ready && request.http->memory().budget() != nullptr) {
+        const memory_demand demand = publish_demand(request.http->body().size());
+        const bool has_memory = co_await request.http->hold_memory(demand);
         if (!has_memory) state = net::body_state::no_memory;
-        memory.fit_body(bytes);
     }
     switch (state) {
     case net::body_state::ready:

@@ -1,5 +1,6 @@
 #include "api/exchange/client.hpp"
 
+#include "api/exchange/memory.hpp"
 #include "net/client_key.hpp"
 
 namespace streamld::api {
@@ -37,8 +38,8 @@ bool take_publish_body(exchange& request, std::size_t bytes_max) {
     meter_publish(request);
     net::http_stream& http = *request.http;
     return http.take_arrived_body(bytes_max) &&
-           (http.memory().budget() == nullptr ||
-            http.memory().try_reserve(net::memory_use::request, http.body().size()));
+           (request.shared.limits.memory == nullptr ||
+            http.memory().try_hold(publish_demand(http.body().size())));
 }
 
 bool try_meter_publish(const exchange& request) {

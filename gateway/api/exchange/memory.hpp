@@ -1,7 +1,6 @@
 #pragma once
-// How handlers use the request's share of the memory budget (net/memory_budget.hpp). A read never
-// waits for memory while it holds events. It throws memory_needed instead, and the session waits
-// and then handles the request again. On the session's coroutine.
+// How handlers count a request in the memory budget (base/memory_budget.hpp). Reads of events are
+// counted by hub/reader_memory instead. On the session's coroutine.
 
 #include "api/exchange/exchange.hpp"
 
@@ -9,31 +8,43 @@
 
 namespace streamld::api {
 
-/// Only for a read that the client could repeat without missing an event.
+/// The handler drops its result. The session waits for room, and then handles the request again.
 struct memory_needed : std::exception {
     explicit memory_needed(std::size_t wanted) noexcept : bytes(wanted) {}
 
     std::size_t bytes;
 };
 
-/// Makes the reservation cover a response of this size. A response that grows gets twice the size
-/// for its next attempt, which limits the number of attempts.
+/// Only for a read that can be repeated. Each attempt gets further than the one before.
 inline void require_response_memory(const exchange& request, std::size_t bytes) {
-    if (!request.http->memory().try_reserve(net::memory_use::response, bytes))
-        throw memory_needed(2 * bytes);
+    memory_charge& memory = request.http->memory();
+    if (bytes > std::max(small_bytes_max, memory.bytes()) &&
+        !memory.try_hold({memory_use::response, bytes}))
+        throw memory_needed(bytes);
 }
 
+/// This aborts a request whose body has no length. After a 429, curl would retry with only the rest
+/// of its pipe, and report success.
 [[nodiscard]] inline problem memory_refusal(const exchange& request) {
+    if (request.http->out().is_closed())
+        return {kind::invalid_request, "the client has cancelled the request"};
+    if (request.request().has_body && !request.request().content_length) request.http->abort();
     return request.shared.limits.refuse(limit::memory, request.shard.counters);
 }
 
-/// Small events need far more memory than their text. Throws problem.
-inline void reserve_events(const exchange& request, std::size_t events, std::size_t streams = 0) {
-    constexpr std::size_t event_bytes = 192;
-    constexpr std::size_t stream_bytes = 512;
-    if (events > 1 &&
-        !request.http->memory().try_add(events * event_bytes + streams * stream_bytes))
-        throw memory_refusal(request);
+/// The store and the subscribers' frames copy a publish, but only one commit at a time.
+[[nodiscard]] inline memory_demand publish_demand(std::size_t bytes) noexcept {
+    return {use_of_request(bytes), bytes, 2 * bytes};
+}
+
+/// Small events need far more memory than their text.
+[[nodiscard]] inline std::size_t
+event_overhead(std::size_t events, std::size_t streams = 0) noexcept {
+    return 192 * events + 512 * streams;
+}
+
+inline void count_event_memory(const exchange& request, std::size_t events) noexcept {
+    if (events > 1) request.http->memory().add(event_overhead(events));
 }
 
 } // namespace streamld::api

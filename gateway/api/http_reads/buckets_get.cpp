@@ -25,10 +25,9 @@ namespace streamld::api {
 
 namespace {
 
-// A reservation is for two copies of these sizes. Writing the response needs the table and the
-// text.
-constexpr std::size_t table_bucket_bytes = 80;
-constexpr std::size_t response_bucket_bytes = 240;
+// The memory of a bucket during the scan, and while the table and the text both exist.
+constexpr std::size_t table_bucket_bytes = 160;
+constexpr std::size_t response_bucket_bytes = 400;
 
 struct sample_query : sample_selection {
     time_period period = {};

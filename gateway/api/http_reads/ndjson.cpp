@@ -1,6 +1,5 @@
 // A range of events as NDJSON, in constant memory. It ends at the head that the request found.
 
-#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/compression.hpp"
 #include "api/http_reads/page.hpp"
@@ -64,13 +63,6 @@ answer_t answer_ndjson(exchange& request) {
         lines = std::make_unique<ndjson_sink>(out, limit);
     }
     if (request.is_head) co_return head;
-    // A slow reader holds its queued output, one more batch, and the event that ends the batch.
-    if (request.shared.limits.memory != nullptr) {
-        const std::size_t bytes = net::small_bytes_max + request.shard.hub.limits().page_bytes_max +
-                                  request.shard.settings.payload_bytes_max;
-        require_response_memory(request, bytes);
-        request.http->memory().shrink_to(bytes);
-    }
     bounded_read read(request, transport::ndjson, std::move(opened), *lines);
     co_await read.stream(std::move(head), gzip.get());
     co_return std::nullopt;

@@ -2,7 +2,6 @@
 // (docs/reference/http-read.md).
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/page.hpp"
 #include "api/http_reads/responses.hpp"
@@ -24,7 +23,6 @@ struct page_options {
     wire_format format;
     std::size_t limit = 0;
     std::chrono::seconds wait;
-    bool has_backlog = false; // The read can be repeated without missing an event.
     watchdog::clock::time_point deadline = watchdog::clock::now() + wait;
 };
 
@@ -58,7 +56,6 @@ void count_events(page_facts& facts, const page_sink& page, const stream_subscri
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = page.wants_more() ? source.scanned() : source.position();
-    if (page.refused_bytes() > 0) facts.scanned = page.last();
     if (page.staleness_change()) facts.notice.remove(omission::stale);
     facts.notice.add_if(page.staleness_change() == true, omission::stale);
 }
@@ -83,10 +80,6 @@ boost::asio::awaitable<offset_t>
 fill_page(exchange& request, opened_read opened, page_sink& page, page_facts& facts) {
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     co_await read.poll(nullptr);
-    if (page.refused_bytes() > 0)
-        throw memory_needed(std::max(
-            page_bytes_max + request.shard.settings.payload_bytes_max, page.refused_bytes()
-        ));
     const auto& source = read.source<stream_subscription>();
     count_events(facts, page, source);
     // If compaction has overtaken a table reader, its table is complete only at the new horizon.
@@ -110,8 +103,6 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
-    if (page.refused_bytes() > 0 && page.count() == 0 && options.has_backlog)
-        throw memory_needed(page.refused_bytes());
     const auto& source = read.source<stream_subscription>();
     facts.bounds = source.bounds();
     count_events(facts, page, source);
@@ -140,9 +131,6 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
-    if (page.refused_bytes() > 0 && options.has_backlog &&
-        (page.is_empty() || !request.query.find("wait")))
-        throw memory_needed(2 * page.refused_bytes());
     notice.add_if(source.reads_stale_stream(), omission::stale);
     co_return pattern_page_response(request, start, source, page, notice, options.format);
 }
@@ -186,10 +174,7 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     wanted.kind = waits ? read_kind::long_poll : read_kind::range;
     opened_read opened = co_await open_read(request, std::move(wanted), format);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
-    const bool has_backlog = opened.request.pattern
-                                 ? opened.pattern.from.place < opened.pattern.head
-                                 : opened.stream.after < opened.stream.bounds.head;
-    const page_options options{format, limit, wait, has_backlog};
+    const page_options options{format, limit, wait};
     // GCC 14.2 crashes if this choice is stored in a function pointer.
     auto polling = opened.request.pattern ? poll_pattern(request, std::move(opened), options)
                                           : poll_stream(request, std::move(opened), options);

@@ -89,7 +89,7 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
         add_events(wanted, std::move(body), request.shard.settings);
-    reserve_events(request, wanted.request.events.size());
+    count_event_memory(request, wanted.request.events.size());
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer == nullptr || request.rights.allowed()) return;

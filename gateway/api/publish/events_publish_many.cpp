@@ -50,6 +50,7 @@ read_batches(exchange& request, const store::append_request& options) {
     const std::string body = std::move(request.http->body());
     std::vector<stream_batch> batches;
     std::unordered_map<std::string, std::size_t> indexes;
+    constexpr std::size_t events_per_count = 256;
     std::size_t events = 0;
     time_slice slice;
     for (addressed_event_reader reader(body, request.shard.settings); !reader.is_done();) {
@@ -64,9 +65,14 @@ read_batches(exchange& request, const store::append_request& options) {
         }
         batches[index].publish.events.push_back(std::move(found->event));
         batches[index].lines.push_back(found->line);
-        ++events;
+        // Requests take turns here, so each must count its events before the others continue.
+        if (++events % events_per_count != 0) continue;
+        const memory_demand demand{
+            memory_use::large_request, body.size() + event_overhead(events, batches.size())};
+        const bool has_memory = co_await request.http->hold_memory(demand);
+        if (!has_memory) throw memory_refusal(request);
     }
-    reserve_events(request, events, batches.size());
+    count_event_memory(request, events % events_per_count);
     co_return batches;
 }
 

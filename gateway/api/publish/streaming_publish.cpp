@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/event_splitter.hpp"
 #include "api/publish/publication.hpp"
@@ -24,7 +25,6 @@ namespace {
 // token and the gateway's shutdown are checked at this interval.
 constexpr std::chrono::milliseconds silent_writer_interval{250};
 constexpr std::chrono::minutes large_line_timeout{5};
-constexpr std::size_t part_bytes_max = std::size_t{2} << 20; // HTTP/2 can deliver a whole window.
 
 bool has_event_stream_body(const exchange& request) {
     const std::string_view type = request.header("Content-Type").value_or("");
@@ -78,9 +78,10 @@ public:
         co_await writer_.hold_stream();
         for (auto state = net::body_part::more; state != net::body_part::last;) {
             state = co_await read_part();
-            co_await reserve_memory();
+            co_await hold_input();
             co_await store_arrived_events();
-            if (splitter_.buffered_bytes() <= net::small_bytes_max)
+            if (splitter_.buffered_bytes() <= small_bytes_max ||
+                writer_.stored().count != last_stored_)
                 request_.http->memory().release();
             if (state == net::body_part::broken)
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");
@@ -125,20 +126,17 @@ private:
 
     /// The writer pauses until there is memory for its input. It may not keep a large line
     /// incomplete for long, because others need that memory.
-    boost::asio::awaitable<void> reserve_memory() {
+    boost::asio::awaitable<void> hold_input() {
         net::http_stream& http = *request_.http;
         if (request_.shared.limits.memory == nullptr) co_return;
         const auto now = std::chrono::steady_clock::now();
-        const std::int64_t stored = writer_.stored().count;
-        if (std::exchange(last_stored_, stored) != stored || http.memory().is_empty())
-            progress_at_ = now;
+        last_stored_ = writer_.stored().count;
+        if (http.memory().bytes() == 0) progress_at_ = now;
         if (now - progress_at_ > large_line_timeout)
             throw problem(kind::invalid_request, 408, "a large event did not arrive in time");
-        const std::size_t bytes_max = request_.shard.settings.payload_bytes_max + part_bytes_max;
+        const memory_demand demand = publish_demand(splitter_.buffered_bytes());
         for (;;) {
-            const bool has_memory = co_await http.reserve(
-                net::memory_use::request, splitter_.buffered_bytes(), bytes_max
-            );
+            const bool has_memory = co_await http.hold_memory(demand);
             if (has_memory) co_return;
             if (http.out().is_closed())
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");

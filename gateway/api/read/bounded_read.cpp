@@ -1,6 +1,7 @@
 #include "api/read/bounded_read.hpp"
 
 #include "api/exchange/client.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 
 namespace streamld::api {
@@ -13,6 +14,7 @@ boost::asio::awaitable<ending> bounded_read::poll(timeout_check has_timed_out) {
     has_timed_out_ = std::move(has_timed_out);
     const ending why = co_await run();
     reauthorize(request_);
+    if (read_.source().lacks_memory() && why != ending::finished) throw memory_refusal(request_);
     if (why == ending::store_failed)
         throw problem(
             kind::store_unavailable, "the store cannot be read at the moment; retry later"

@@ -1,6 +1,5 @@
 #include "api/read/open_read.hpp"
 
-#include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
@@ -43,19 +42,6 @@ boost::asio::awaitable<void> await_copy(hub& owner, const subscribe_request& req
             );
         co_await owner.pause(time);
     }
-}
-
-/// Lowers `bytes_max` until there is memory for it and for the event that ends the page. Returns
-/// the memory to wait for if the page turns out to be larger, or 0 if `bytes_max` has not changed.
-std::size_t
-reserve_page(net::memory_reservation& memory, std::size_t& bytes_max, std::size_t event_bytes) {
-    std::size_t refused = 0;
-    while (bytes_max > net::small_bytes_max &&
-           !memory.try_reserve(net::memory_use::response, bytes_max + event_bytes)) {
-        refused = bytes_max + event_bytes;
-        bytes_max = std::max(bytes_max / 12, net::small_bytes_max);
-    }
-    return refused;
 }
 
 /// A range or a page does not wait for a mirror.
@@ -170,11 +156,7 @@ admit_read(shard_services& shard, const access& rights, const subscribe_request&
 }
 
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard,
-    const access& rights,
-    subscribe_request request,
-    wire_format format,
-    net::memory_reservation* memory
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
 ) {
     // An ordinary read allocates no further coroutine frame.
     if (is_replica(shard) || waits_for_mirror(shard, request))
@@ -182,19 +164,11 @@ boost::asio::awaitable<opened_read> open_read(
     else
         require_read_permission(rights, request);
     if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
-    std::size_t next_page_bytes = 0;
-    if (request.kind == read_kind::page && memory != nullptr)
-        next_page_bytes =
-            reserve_page(*memory, request.page_size.bytes_max, shard.settings.payload_bytes_max);
     opened_read opened{std::move(request)};
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
         opened.stream = co_await open_stream(shard, opened.request, format);
-    const page_ptr& page = opened.stream.first_page;
-    if (next_page_bytes > 0 && page && page->block &&
-        page->block->bytes(0, page->block->size()).size() >= opened.request.page_size.bytes_max)
-        throw memory_needed(next_page_bytes);
     if (const auto gap = opened.gap()) shard.counters.gap_told(reason_of(gap->reason));
     // Even without events, the result reveals the stream's head or a gap.
     if (must_wait_for_revocations(rights)) co_await wait_for_revocations(shard, rights);

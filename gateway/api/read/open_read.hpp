@@ -28,21 +28,13 @@ granted_streams(const auth::grant_ptr& token, const subscribe_request& request);
 
 /// The read will miss no event that is published after this call. Throws store::error, or problem
 /// if the read is not permitted, or if the stream of a range or page does not exist.
-/// A page reserves its size in `memory`. If that fails and it is not small, it throws
-/// memory_needed.
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard,
-    const access& rights,
-    subscribe_request request,
-    wire_format format,
-    net::memory_reservation* memory = nullptr
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
 );
 
 [[nodiscard]] inline auto
 open_read(exchange& client, subscribe_request request, wire_format format) {
-    return open_read(
-        client.shard, client.rights, std::move(request), format, &client.http->memory()
-    );
+    return open_read(client.shard, client.rights, std::move(request), format);
 }
 
 /// The permission checks of open_read(), for a caller that must refuse before it changes anything.

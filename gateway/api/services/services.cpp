@@ -11,8 +11,9 @@ namespace streamld::api {
 
 namespace {
 
-hub_limits with_mirror_status(hub_limits limits, const mirror::status* mirroring) {
-    if (mirroring != nullptr)
+hub_limits with_shared_state(hub_limits limits, const shared_services& shared) {
+    limits.memory = shared.limits.memory;
+    if (const mirror::status* const mirroring = shared.mirroring)
         limits.mirrored.find_state = [mirroring](const std::string& stream) {
             return mirroring->state_of(stream);
         };
@@ -29,11 +30,8 @@ shard_services::shard_services(
     shared_services& common, boost::asio::io_context& loop, api::settings initial, hub_limits limits
 )
     : shared(common), settings(std::move(initial)), turn(loop),
-      hub(shared.engine,
-          shared.fanout,
-          turn,
-          counters,
-          with_mirror_status(std::move(limits), shared.mirroring)) {
+      hub(shared.engine, shared.fanout, turn, counters, with_shared_state(std::move(limits), shared)
+      ) {
     shared.shards.push_back(this);
     shared.limits.gate.join(counters);
 }

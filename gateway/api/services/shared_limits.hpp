@@ -5,22 +5,22 @@
 #include "api/http/problem.hpp"
 #include "api/services/publish_rates.hpp"
 #include "base/frequent_warning.hpp"
+#include "base/memory_budget.hpp"
 #include "hub/publisher.hpp"
 #include "metrics/probes.hpp"
 #include "net/address_counts.hpp"
 #include "net/connection_gate.hpp"
-#include "net/memory_budget.hpp"
 
 #include <array>
 
 namespace streamld::api {
 
 struct shared_limits {
-    net::connection_gate gate;                  // --max-connections
-    net::address_counts by_address;             // --max-connections-per-address
-    publish_rates rates;                        // --publish-rate
-    waiting_publishes waiting;                  // --max-waiting-publishes
-    const net::memory_budget* memory = nullptr; // Null without a memory limit.
+    net::connection_gate gate;       // --max-connections
+    net::address_counts by_address;  // --max-connections-per-address
+    publish_rates rates;             // --publish-rate
+    waiting_publishes waiting;       // --max-waiting-publishes
+    memory_budget* memory = nullptr; // Null without a memory limit.
     std::atomic<std::chrono::steady_clock::time_point> memory_refused_at{
         std::chrono::steady_clock::time_point::min()};
     std::array<log::frequent_warning, limit_count> warnings;

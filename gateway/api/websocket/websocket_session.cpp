@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/key_wait.hpp"
+#include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
@@ -178,11 +179,10 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     }
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
     if (type == "Publish" && connection_->memory().budget() != nullptr) {
-        const std::size_t bytes = connection_->message().size() + publish_overhead_bytes;
-        bool has_memory = connection_->memory().try_reserve(net::memory_use::request, bytes);
-        if (!has_memory) has_memory = co_await connection_->reserve(bytes, 0);
+        const auto demand = publish_demand(connection_->message().size() + publish_overhead_bytes);
+        bool has_memory = connection_->memory().try_hold(demand);
+        if (!has_memory) has_memory = co_await connection_->hold_memory(demand);
         if (!has_memory) co_return;
-        connection_->memory().fit_body(bytes);
     }
     // A client can always replace its token or end a subscription.
     if (must_wait_for_revocations(rights_) && type != "Authenticate" && type != "Unsubscribe")
@@ -360,7 +360,7 @@ bool websocket_session::tie_to_connection(store::append_request& request) {
 }
 
 boost::asio::awaitable<void> websocket_session::publish(
-    store::append_request request, std::string ref_json, net::memory_reservation memory
+    store::append_request request, std::string ref_json, memory_charge memory
 ) {
     const std::string stream = request.stream;
     const bool closes = request.closes;

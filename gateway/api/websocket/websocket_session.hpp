@@ -69,7 +69,7 @@ private:
     void end_uncovered();
     boost::asio::awaitable<void> begin_publish(const websocket_message& message);
     boost::asio::awaitable<void>
-    publish(store::append_request request, std::string ref_json, net::memory_reservation memory);
+    publish(store::append_request request, std::string ref_json, memory_charge memory);
     [[nodiscard]] bool tie_to_connection(store::append_request& request);
     void unsubscribe(const websocket_message& message);
     void look(watchdog::clock::time_point now);

@@ -55,6 +55,8 @@ public:
     /// In the order of their places.
     [[nodiscard]] const std::vector<feed_item>& items() const noexcept { return items_; }
 
+    [[nodiscard]] std::size_t size() const noexcept { return items_.size(); }
+
     [[nodiscard]] const journal_place& last() const noexcept { return items_.back().place; }
 
     /// Items [from, to) as one piece.

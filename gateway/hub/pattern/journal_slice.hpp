@@ -62,6 +62,7 @@ struct slice_request {
     std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
     bool prefetches = false; // Only for a reader that wants whole entries near the head.
     bool is_scan = false;    // For framing::scanned.
+    unsigned halvings = 0;   // See batch_size.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.

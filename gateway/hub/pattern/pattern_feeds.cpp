@@ -38,24 +38,26 @@ public:
     }
 
     [[nodiscard]] feed_page page_for(const feed_ptr& feed) {
-        std::shared_ptr<feed_block>& block = blocks_[feed];
+        auto& [block, readers] = blocks_[feed];
         if (!block) {
             block = std::make_shared<feed_block>();
             event_filter filter;
             for (std::size_t i = 0; i < events_.size(); ++i)
                 block->add(feed->key, from_, slice_.pieces[i], filter, events_[i]);
+            if (!slice_.coverage) block->finish();
         }
         const std::int64_t head =
             from_.place.table_stream || slice_.is_outdated ? store::offset_max : slice_.head;
         const bool reaches_head = slice_.scanned >= journal_place{head};
-        return {slice_.verdict, slice_.scanned, reaches_head, block, head, slice_.coverage};
+        return {
+            slice_.verdict, slice_.scanned, reaches_head, block, head, slice_.coverage, ++readers};
     }
 
 private:
     journal_position from_;
     journal_slice slice_;
     row_numbers rows_;
-    std::map<feed_ptr, std::shared_ptr<feed_block>> blocks_;
+    std::map<feed_ptr, std::pair<std::shared_ptr<feed_block>, std::size_t>> blocks_;
     std::deque<filter_batch> events_; // For each piece.
 };
 
@@ -257,7 +259,8 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
     journal_position from,
     std::int64_t through,
     name_set_ptr granted,
-    bool is_in_step
+    bool is_in_step,
+    unsigned halvings
 ) {
     // For a crowd, one wider read is cheaper than a read for each key, or a conflation round for
     // each grant.
@@ -269,9 +272,16 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
     if (is_in_step && !granted && groups_.at(pattern).size() > separate_reads_max)
         wanted.key.clear();
     wanted.through = through;
+    wanted.halvings = halvings;
     wanted.is_scan = feed->key.format.how == framing::scanned;
     const slice_key key{
-        pattern, wanted.key, position_text(wanted.from), through, wanted.granted, wanted.is_scan};
+        pattern,
+        wanted.key,
+        position_text(wanted.from),
+        through,
+        wanted.granted,
+        wanted.is_scan,
+        halvings};
     // A running read would not do. The caller may have passed entries that were trimmed since it
     // began, and only a later read has the signal for them.
     auto reading = slices_.join_next(key, read_page(feed, std::move(wanted)));
@@ -285,8 +295,8 @@ pattern_feeds::read_page(feed_ptr feed, slice_request wanted) {
     hub_limits remaining = hub_.queue.limits_for(engine);
     // A scan never waits for its client, and only a few run at once, so their pages can be large.
     constexpr std::size_t scan_pages = 8;
-    remaining.page_events_max *= wanted.is_scan ? scan_pages : 1;
-    remaining.page_bytes_max *= wanted.is_scan ? scan_pages : 1;
+    for (std::size_t* const size : {&remaining.page_events_max, &remaining.page_bytes_max})
+        *size = wanted.is_scan ? *size * scan_pages : halved(*size, wanted.halvings);
     auto reading = feed->timer
                        ? read_conflated_slice(*engine, hub_.reads.latest(), remaining, wanted)
                        : read_slice(*engine, remaining, wanted);

@@ -21,6 +21,7 @@ struct feed_page {
     // The journal reports all that the page lacks by this entry. offset_max if that is unknown.
     std::int64_t gaps_through = store::offset_max;
     std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
+    std::size_t readers = 1;                               // That have received this block so far.
 };
 
 /// Its readers own it.
@@ -87,7 +88,8 @@ public:
         journal_position from,
         std::int64_t through,
         name_set_ptr granted,
-        bool is_in_step
+        bool is_in_step,
+        unsigned halvings = 0
     );
 
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
@@ -109,9 +111,16 @@ private:
     friend class journal_watch;
     class shared_slice;
     using slice_ptr = std::shared_ptr<shared_slice>;
-    // The pattern, key, position, last entry and grant. Only a conflated read has a last entry.
-    using slice_key = std::
-        tuple<name_pattern, std::string, std::string, std::int64_t, std::vector<std::string>, bool>;
+    // The pattern, key, position, last entry, grant and size. Only a conflated read has a last
+    // entry.
+    using slice_key = std::tuple<
+        name_pattern,
+        std::string,
+        std::string,
+        std::int64_t,
+        std::vector<std::string>,
+        bool,
+        unsigned>;
     using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
 
     [[nodiscard]] feed_ptr attach(const feed_key& key);

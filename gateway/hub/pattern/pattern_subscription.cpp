@@ -111,7 +111,7 @@ next_item pattern_subscription::find_next() const noexcept {
 
 void pattern_subscription::send_cached() {
     const feed_block_ptr& block = feed_->blocks.find_after(position_.place);
-    if (send_items(block, granted_ ? last_match_ : block->last())) skip_to(block->last());
+    if (send_items(block, granted_ ? last_match_ : block->last(), true)) skip_to(block->last());
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
@@ -123,7 +123,9 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
     auto reading = position_.place.table_stream
                        ? feeds.load_table(feed_, position_, granted)
-                       : feeds.catch_up(feed_, position_, through, granted, is_in_step);
+                       : feeds.catch_up(
+                             feed_, position_, through, granted, is_in_step, begin_batch(is_in_step)
+                         );
     const feed_page page = co_await std::move(reading);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
@@ -132,9 +134,12 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     may_have_late_gaps_ =
         position_.place < head_ && (has_fixed_end(kind_) || page.gaps_through > page.scanned.entry);
     if (page.coverage) sink_.read_journal(*page.coverage);
-    if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
+    if (send_items(
+            page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max}, false
+        )) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();
+        if (!page.coverage) end_batch(page.block->memory(), page.readers);
     }
     co_return std::nullopt;
 }
@@ -165,15 +170,22 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_l
 }
 
 /// Sends the matching items after the cursor, with one call for each contiguous run. Returns false
-/// if the sink did not take them all.
-bool pattern_subscription::send_items(const feed_block_ptr& block, const journal_place& through) {
-    const std::vector<feed_item>& items = block->items();
+/// if the sink or the memory budget did not take them all.
+bool pattern_subscription::send_items(
+    const feed_block_ptr& source, const journal_place& through, bool is_cached
+) {
+    const std::vector<feed_item>& items = source->items();
     const auto index_after = [&items](const journal_place& place) {
         const auto found = std::ranges::upper_bound(items, place, {}, &feed_item::place);
         return static_cast<std::size_t>(found - items.begin());
     };
     const std::size_t to = index_after(through);
-    for (std::size_t at = index_after(position_.place); at < to; ++at) {
+    const std::size_t from = index_after(position_.place);
+    const bool is_counted = memory_ && from < to && memory_->counts(*source);
+    const feed_block_ptr counted = is_counted ? memory_->admit(source, from, is_cached) : nullptr;
+    if (is_counted && !counted) return false;
+    const feed_block_ptr& block = is_counted ? counted : source;
+    for (std::size_t at = from; at < to; ++at) {
         std::size_t end = at;
         while (end < to && matches(items[end]))
             ++end;

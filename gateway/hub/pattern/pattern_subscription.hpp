@@ -74,7 +74,7 @@ private:
     [[nodiscard]] const journal_place& scanned() const noexcept;
     [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool matches(const feed_item& item) const;
-    bool send_items(const feed_block_ptr& block, const journal_place& through);
+    bool send_items(const feed_block_ptr& source, const journal_place& through, bool is_cached);
     void skip_to(const journal_place& target);
 
     feed_ptr feed_;

@@ -9,6 +9,8 @@ namespace {
 store::read_request store_request(const page_request& wanted, read_size size) {
     store::read_request request{
         wanted.stream, wanted.after, wanted.through, size.events_max, size.bytes_max, wanted.key};
+    request.events_max = halved(request.events_max, wanted.halvings);
+    request.bytes_max = halved(request.bytes_max, wanted.halvings);
     request.includes_kept = wanted.includes_kept;
     return request;
 }
@@ -62,6 +64,7 @@ page_ptr shared_reads::encode(
     auto page = std::make_shared<frame_page>();
     page->bounds = bounds;
     page->scanned = scanned;
+    page->readers = std::max<std::size_t>(pages_.waiters(wanted), 1);
     page->events_read = events.size();
     if (!events.empty()) {
         block_builder builder{wanted.stream, bounds.epoch, wanted.format};

@@ -21,6 +21,7 @@ struct page_request {
     std::string key; // Empty: every event.
     read_mode mode = read_mode::all;
     bool includes_kept = false;
+    unsigned halvings = 0; // See batch_size.
 
     friend auto operator<=>(const page_request&, const page_request&) = default;
 };
@@ -36,6 +37,7 @@ struct frame_page {
     offset_t scanned = 0;
     block_ptr block;             // Null where the page holds no event.
     std::size_t events_read = 0; // Includes those that a view has omitted.
+    std::size_t readers = 1;     // That have shared the read.
 };
 
 using page_ptr = std::shared_ptr<const frame_page>;

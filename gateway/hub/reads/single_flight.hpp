@@ -40,6 +40,11 @@ public:
 
     [[nodiscard]] bool is_running(const Key& key) const { return flights_.contains(key); }
 
+    [[nodiscard]] std::size_t waiters(const Key& key) const {
+        const auto found = flights_.find(key);
+        return found == flights_.end() ? 0 : found->second->waiters.size();
+    }
+
     /// Later callers join none of the current reads.
     void forget_all() noexcept { flights_.clear(); }
 

@@ -1,5 +1,7 @@
 #include "hub/stream/stream_start.hpp"
 
+#include "base/memory_budget.hpp"
+
 namespace streamld {
 
 namespace {
@@ -120,6 +122,11 @@ read_first_page(hub& owner, opening& found, const open_request& request) {
     const bool starts_at_horizon =
         request.start.kind == start_kind::oldest && !cursor_at(found).reads_table();
     read_size size = request.page_size;
+    // Many reads can arrive at once, and each counts in the budget only after it has arrived.
+    if (const memory_budget* const budget = owner.limits().memory)
+        size.bytes_max = std::min(
+            size.bytes_max, std::max(owner.limits().page_bytes_max, budget->capacity / 256)
+        );
     if (request.format.view) size = {owner.limits().page_events_max, owner.limits().page_bytes_max};
     // If a trim overtakes a table's first page, another attempt keeps a small table on one page.
     for (int attempt = 0; attempt < table_attempts_max; ++attempt) {

@@ -19,6 +19,7 @@ stream_subscription::stream_subscription(hub& owner, opening start, sink& output
     tail_->subscribers.add(wakeup_, sink_);
     sink_.opened(*this);
     if (start.first_page) send_page(*start.first_page);
+    is_page_filled_ = !tail_->format().view && owner.limits().memory == nullptr && !lacks_memory();
 }
 
 stream_subscription::~stream_subscription() {
@@ -55,11 +56,11 @@ next_item stream_subscription::find_next() const noexcept {
     return position() < tail_->bounds.head ? next_item::in_transit : next_item::none_yet;
 }
 
-/// Without a view, the first read fills a page. A page does not mix a table's rows with later
-/// changes.
+/// Without a view or a memory limit, the first read fills a page. A page does not mix a table's
+/// rows with later changes.
 bool stream_subscription::is_page_complete() const noexcept {
     const bool has_loaded_table = start_ < cursor_.latest_through() && !cursor_.is_among_latest();
-    return !tail_->format().view || has_loaded_table || events_scanned_ >= scanned_events_max;
+    return is_page_filled_ || has_loaded_table || events_scanned_ >= scanned_events_max;
 }
 
 [[gnu::flatten]] void stream_subscription::send_cached() {
@@ -67,7 +68,10 @@ bool stream_subscription::is_page_complete() const noexcept {
     if (block == nullptr || (*block)->sequence(from) > through())
         return skip_to(std::min(tail_->view().last, through()));
     const auto noticed = (*block)->noticed_at();
-    send_frames(*block, from);
+    const bool is_counted = memory_ && memory_->counts(**block);
+    const block_ptr counted = is_counted ? memory_->admit(*block, from, true) : nullptr;
+    if (is_counted && !counted) return;
+    send_frames(is_counted ? counted : *block, from);
     if (noticed != std::chrono::steady_clock::time_point{})
         hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
     // Per-user streams would otherwise fill the cache with frames that nobody reads again.
@@ -88,6 +92,7 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     const offset_t round_end = round_ ? round_->end() : 0;
     page_request wanted = next_page(tail, cursor_, key_, round_end);
     wanted.through = std::min(wanted.through, page_end_);
+    wanted.halvings = begin_batch(cursor_.is_among_latest());
     const page_ptr page = co_await hub_.follower.catch_up(tail, std::move(wanted));
 
     const store::verdict gap = store::judge_read(reader(), page->bounds).gap;
@@ -137,6 +142,9 @@ store::reader_state stream_subscription::reader() const noexcept {
 }
 
 void stream_subscription::send_page(const frame_page& page) {
+    const block_ptr block =
+        memory_ && page.block ? memory_->admit(page.block, 0, false) : page.block;
+    if (lacks_memory()) return;
     // Up to here, a table reader skips events.
     const offset_t sparse_through =
         cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
@@ -144,11 +152,12 @@ void stream_subscription::send_page(const frame_page& page) {
     if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
     cursor_.extend_to_horizon(page.bounds);
     events_scanned_ += std::max<std::size_t>(page.events_read, 1);
-    if (page.block) send_frames(page.block, 0);
+    if (block) send_frames(block, 0);
     skip_to(page.scanned);
     // The position shows the client that its table is complete.
     if (was_sparse && position() >= sparse_through && has_skipped_)
         send_signal(signal_kind::position);
+    end_batch(block ? block->memory() : 0, page.readers);
 }
 
 /// Sends the matching frames from the index `from`, with one call for each contiguous run. A sink

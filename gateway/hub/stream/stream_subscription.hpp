@@ -70,7 +70,8 @@ private:
     std::string epoch_; // Empty until the stream exists.
     offset_t start_;
     offset_t page_end_ = store::offset_max;
-    store::omissions reported_;      // At the start of the read.
+    store::omissions reported_; // At the start of the read.
+    bool is_page_filled_ = false;
     std::size_t events_scanned_ = 0; // In the store, whether or not they matched.
 };
 

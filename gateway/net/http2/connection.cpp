@@ -28,10 +28,14 @@ goaway_frame(std::int32_t last_stream_id, std::uint32_t error_code, std::string_
 } // namespace
 
 connection::connection(std::unique_ptr<wire> link, bool is_trusted)
-    : own_pool_(link->context.limits.http2_buffered_bytes_max, 1), link_(std::move(link)),
-      streams_max_(limits().http2_streams_max), session_(session_callbacks::create_session(*this)),
-      wakeup_(context().shard_turn), guard_(streams_max_, clock::now()), is_trusted_(is_trusted) {
-    own_pool_.set_largest_body(own_pool_.capacity() / 2);
+    : own_budget_(
+          link->context.limits.http2_buffered_bytes_max,
+          clock::duration::max(),
+          [this] { report(http2_limit::buffered_bytes); }
+      ),
+      link_(std::move(link)), streams_max_(limits().http2_streams_max),
+      session_(session_callbacks::create_session(*this)), wakeup_(context().shard_turn),
+      guard_(streams_max_, clock::now()), is_trusted_(is_trusted) {
     link_->clear_deadline();
     link_->on_tick = [this](clock::time_point now) { tick(now); };
     link_->out.watch(wakeup_);

@@ -63,7 +63,7 @@ private:
 
     [[nodiscard]] bool is_idle() const noexcept { return active_.empty() && waiting_.empty(); }
 
-    [[nodiscard]] const memory_budget* budget() const noexcept {
+    [[nodiscard]] memory_budget* budget() noexcept {
         return context().memory != nullptr || is_trusted_ ? context().memory : &own_budget_;
     }
 
@@ -87,8 +87,7 @@ private:
     void close(ending why) noexcept;
 
     // If the gateway has no budget, the connection has its own, which never refuses a request.
-    memory_pool own_pool_;
-    memory_budget own_budget_{nullptr, &own_pool_, &own_pool_, std::nullopt};
+    memory_budget own_budget_;
     std::unique_ptr<wire> link_;
     std::size_t streams_max_; // As advertised to the client. A reload does not change it.
     nghttp2_session* session_;

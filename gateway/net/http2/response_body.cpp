@@ -15,6 +15,7 @@ response_body::response_body(connection& owner, std::int32_t stream_id) noexcept
 void response_body::push(piece whole) {
     if (closed_ || is_complete_ || whole.bytes.empty()) return;
     resume();
+    is_blocked_ |= last_push_ - last_progress_ > std::chrono::milliseconds(10);
     pending_bytes_ += whole.bytes.size();
     pieces_.push_back(std::move(whole));
 }
@@ -34,6 +35,7 @@ void response_body::resume() {
 
 void response_body::flush() {
     connection_.flush();
+    is_blocked_ = !is_empty();
 }
 
 void response_body::unwatch(wakeup& waiting) noexcept {
@@ -53,8 +55,8 @@ void response_body::close(ending why) noexcept {
     notify_watchers();
 }
 
-bool response_body::is_stalled(clock::time_point since) const noexcept {
-    return (!is_empty() || is_complete_) && last_progress_ <= since;
+response_body::clock::time_point response_body::stalled_since() const noexcept {
+    return !is_empty() || is_complete_ ? last_progress_ : clock::time_point::max();
 }
 
 std::optional<response_body::data_frame> response_body::next_frame(std::size_t bytes_max) noexcept {
@@ -67,6 +69,7 @@ std::optional<response_body::data_frame> response_body::next_frame(std::size_t b
 void response_body::move_to(outbox& out, std::size_t bytes) {
     const bool was_ready = is_ready();
     pending_bytes_ -= bytes;
+    is_blocked_ &= !is_empty();
     auto next = pieces_.begin();
     for (; next != pieces_.end() && next->bytes.size() <= bytes; ++next) {
         bytes -= next->bytes.size();

@@ -22,7 +22,7 @@ public:
     void flush() override;
 
     [[nodiscard]] bool is_ready() const noexcept override {
-        return !closed_ && pending_bytes_ < high_water_;
+        return !closed_ && !is_blocked_ && pending_bytes_ < high_water_;
     }
 
     [[nodiscard]] bool is_closed() const noexcept override { return closed_.has_value(); }
@@ -44,8 +44,8 @@ public:
 
     [[nodiscard]] bool is_empty() const noexcept { return pending_bytes_ == 0; }
 
-    /// True if there is something to send, and nothing was sent after `since`.
-    [[nodiscard]] bool is_stalled(clock::time_point since) const noexcept;
+    /// The time of the last progress, or time_point::max() if there is nothing to send.
+    [[nodiscard]] clock::time_point stalled_since() const noexcept;
 
     void restart_write_timer() noexcept { last_progress_ = clock::now(); }
 
@@ -67,6 +67,7 @@ private:
     std::int32_t stream_id_;
     bool is_deferred_ = false;
     bool is_complete_ = false;
+    bool is_blocked_ = false; // From a wait for the client until the queue is empty.
     std::optional<ending> closed_;
     std::size_t high_water_;
     std::size_t pending_bytes_ = 0;

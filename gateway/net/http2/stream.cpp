@@ -49,7 +49,7 @@ stream::~stream() {
     abort();
     nghttp2_session_set_stream_user_data(connection_->session(), id_, nullptr);
     stop_counting();
-    memory_.release(); // The pool may belong to the connection.
+    memory_.release(); // The budget may belong to the connection.
     if (is_linked()) connection_->remove(*this);
 }
 
@@ -70,19 +70,6 @@ void stream::stop_counting() noexcept {
         connection_->context().shard_probes.additional_streams.subtract();
 }
 
-boost::asio::awaitable<bool>
-stream::reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) {
-    auto gives_up = [this, since = clock::now(), has_reported = false](clock::time_point now
-                    ) mutable {
-        const auto& patience = memory_.budget()->patience;
-        if (!patience && now - since >= std::chrono::seconds(1) &&
-            !std::exchange(has_reported, true))
-            connection_->report(http2_limit::buffered_bytes);
-        return out_.is_closed() || (patience && now - since >= *patience);
-    };
-    return memory_.reserve(use, bytes, bytes_max, connection_->context(), gives_up);
-}
-
 void stream::respond(response&& answer) {
     if (answer.body.size() <= NGHTTP2_INITIAL_WINDOW_SIZE) stop_counting();
     const bool is_head = input_->parsed.method == "HEAD";
@@ -96,7 +83,7 @@ void stream::respond(response&& answer) {
     std::string{}.swap(input_->body);
     input_->window_memory.release();
     submit_response(answer, has_body);
-    if (has_body) out_.push(memory_.attach_to(std::move(answer.body)));
+    if (has_body) out_.push(counted_response(std::move(answer.body)));
     memory_.release();
     out_.complete();
 }
@@ -194,11 +181,13 @@ void stream::tick(clock::time_point now) {
     if (now >= deadline_) wakeup_.notify();
     const connection_limits& limits = connection_->limits();
     const auto since = now - (is_turned_away_ ? limits.linger_timeout : limits.write_timeout);
-    if (!out_.is_stalled(since)) return;
+    auto stalled = out_.stalled_since();
+    if (stalled > now) return;
     // On a slow connection, a stream with an open window may just be waiting for its turn.
-    const bool has_window =
-        nghttp2_session_get_stream_remote_window_size(connection_->session(), id_) > 0;
-    if ((has_window && connection_->last_data_sent_ > since) || report_stall()) return;
+    if (nghttp2_session_get_stream_remote_window_size(connection_->session(), id_) > 0)
+        stalled = std::max(stalled, connection_->last_data_sent_);
+    if (connection_->context().evicts(stalled)) return reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);
+    if (stalled > since || report_stall()) return;
     connection_->report(http2_limit::zero_window);
     reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);
 }

@@ -31,9 +31,6 @@ public:
 
     [[nodiscard]] std::string& body() noexcept override { return input_->body; }
 
-    boost::asio::awaitable<bool>
-    reserve(memory_use use, std::size_t bytes, std::size_t bytes_max) override;
-
     /// Await closed() afterwards.
     void respond(response&& answer) override;
     void begin_stream(response head, bool is_finite) override;
@@ -73,7 +70,7 @@ private:
 
     /// The request, which a streamed response frees.
     struct input {
-        input(const connection_limits& limits, const memory_budget* budget) noexcept
+        input(const connection_limits& limits, memory_budget* budget) noexcept
             : head(limits), window_memory(budget) {}
 
         request_head head;
@@ -81,7 +78,7 @@ private:
         std::optional<refusal> refused;
         std::string body;
         std::size_t acknowledged_bytes = 0; // The part of `body` that no longer fills the window.
-        memory_reservation window_memory;   // For the large window of a streaming body.
+        memory_charge window_memory;        // For the large window.
         clock::time_point arrived_at = clock::now();
     };
 
@@ -98,6 +95,7 @@ private:
     [[nodiscard]] bool is_new() const noexcept;
     [[nodiscard]] bool has_late_headers(clock::time_point now) const noexcept;
     void set_window(std::size_t bytes);
+    void widen_window();
     void request_more_body();
     void acknowledge_body();
 

@@ -85,24 +85,19 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
     const std::optional<std::uint64_t> length = input_->parsed.content_length;
     auto last_data = clock::now();
     auto end = last_data + body_timeouts_max * pause_max;
-    for (bool has_large_window = false; input_->body.size() <= bytes_max;) {
+    while (input_->body.size() <= bytes_max) {
         if (has_request_ended_) co_return body_state::ready;
         if (out_.is_closed()) co_return body_state::cut;
-        if (length.value_or(input_->body.size()) > small_bytes_max) {
-            const std::size_t bytes =
-                length.value_or(std::min(input_->body.size() + large_window_bytes, bytes_max));
-            const std::size_t limit = length.value_or(bytes_max);
-            if (!memory_.try_reserve(memory_use::request, bytes, limit)) {
-                const bool has_memory = co_await reserve(memory_use::request, bytes, limit);
-                if (!has_memory)
-                    co_return out_.is_closed() ? body_state::cut : body_state::no_memory;
-                last_data = clock::now();
-                end = last_data + body_timeouts_max * pause_max;
-                continue;
-            }
-            if (!std::exchange(has_large_window, true))
-                set_window(std::min(bytes_max, large_window_bytes));
+        if (const memory_demand demand = body_demand(); !memory_.try_hold(demand)) {
+            const auto paused_at = clock::now();
+            const bool has_memory = co_await hold_memory(demand);
+            if (!has_memory) co_return out_.is_closed() ? body_state::cut : body_state::no_memory;
+            last_data = clock::now();
+            end += last_data - paused_at;
+            continue;
         }
+        if (memory_.bytes() > 0) input_->body.reserve(length.value_or(0));
+        if (length.value_or(input_->body.size()) > small_bytes_max) widen_window();
         if (input_->body.size() > input_->acknowledged_bytes) last_data = clock::now();
         const auto deadline = std::min(last_data + pause_max, end);
         if (clock::now() >= deadline) co_return body_state::timed_out;
@@ -119,14 +114,18 @@ stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
     while (input_->body.empty() && !has_request_ended_ && !out_.is_closed() &&
            clock::now() < deadline)
         co_await wait_until(deadline);
-    if (input_->window_memory.is_empty() && input_->body.size() >= large_body_bytes &&
-        !has_request_ended_ && input_->window_memory.try_reserve_spare(large_window_bytes))
-        set_window(large_window_bytes);
+    if (input_->body.size() >= large_body_bytes && !has_request_ended_) widen_window();
     acknowledge_body();
     into += std::exchange(input_->body, {});
     input_->acknowledged_bytes = 0;
     if (has_request_ended_) co_return body_part::last;
     co_return out_.is_closed() ? body_part::broken : body_part::more;
+}
+
+void stream::widen_window() {
+    memory_charge& window = input_->window_memory;
+    if (window.bytes() == 0 && window.try_hold({memory_use::window, large_window_bytes}))
+        set_window(large_window_bytes);
 }
 
 void stream::set_window(std::size_t bytes) {

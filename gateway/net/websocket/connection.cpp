@@ -63,9 +63,11 @@ asio::awaitable<bool> websocket_connection::read() {
     const bool has_budget = memory_->budget() != nullptr;
     for (std::size_t size = 0;;) {
         if (size == message_.size()) {
-            const std::size_t room = std::min(std::max(2 * size, idle_buffer_bytes_max), bytes_max);
+            const std::size_t step = std::clamp(size, idle_buffer_bytes_max, small_bytes_max);
+            const std::size_t room = std::min(size + step, bytes_max);
             if (has_budget && size >= small_bytes_max) {
-                const bool has_memory = co_await reserve(room, bytes_max);
+                const memory_demand demand{memory_use::large_request, room};
+                const bool has_memory = co_await hold_memory(demand);
                 if (!has_memory && !is_closing_) co_return false;
                 if (!has_memory) size = 0;
             }
@@ -87,20 +89,23 @@ asio::awaitable<bool> websocket_connection::read() {
         if (is_closing_ || !stream_->is_message_done()) continue;
         message_.resize(std::exchange(size, 0));
         if (has_budget && may_inflate_to_large()) {
-            const bool has_memory = co_await reserve(bytes_max, 0);
+            const memory_demand demand{memory_use::large_request, message_.size() + 1, bytes_max};
+            const bool has_memory = co_await hold_memory(demand);
             if (!has_memory && !is_closing_) co_return false;
         }
-        if (!is_closing_ && decode_message()) co_return true;
+        if (is_closing_ || !decode_message()) continue;
+        if (memory_->bytes() > 0) memory_->set(memory_use::large_request, message_.size());
+        co_return true;
     }
 }
 
-asio::awaitable<bool> websocket_connection::reserve(std::size_t bytes, std::size_t bytes_max) {
-    if (memory_->is_empty()) large_message_since_ = clock::now();
+asio::awaitable<bool> websocket_connection::hold_memory(memory_demand demand) {
+    if (memory_->bytes() == 0) large_message_since_ = clock::now();
     wire& connection = transport_.connection();
-    const auto gives_up = [this, &connection](clock::time_point) {
+    const auto gives_up = [this, &connection](clock::duration) {
         return is_closing_ || connection.out.is_closed() || connection.has_timed_out();
     };
-    return memory_->reserve(memory_use::request, bytes, bytes_max, connection.context, gives_up);
+    return memory_->hold(demand, gives_up);
 }
 
 bool websocket_connection::may_inflate_to_large() const {
@@ -200,7 +205,7 @@ void websocket_connection::on_tick(clock::time_point now) {
     // A large message must arrive within the time of a request body, because it holds memory.
     const auto arrival_max =
         body_timeouts_max * transport_.connection().context.limits.body_timeout;
-    if (!memory_->is_empty() && now - large_message_since_ > arrival_max)
+    if (memory_->bytes() > 0 && now - large_message_since_ > arrival_max)
         return start_close(write_timeout, "the message did not arrive in time");
     if (!out().is_stuck(now, transport_.connection().context.limits.write_timeout))
         return keep_alive(now);

@@ -51,11 +51,12 @@ public:
     /// Valid until the next read().
     [[nodiscard]] std::string& message() noexcept { return message_; }
 
-    /// It covers a large message() until the next read(), or until the caller moves it away.
-    [[nodiscard]] memory_reservation& memory() noexcept { return *memory_; }
+    /// It counts a large message() until the next read(), or until the caller moves it away.
+    [[nodiscard]] memory_charge& memory() noexcept { return *memory_; }
 
-    /// Pauses the input until memory() covers `bytes`. Returns false if the connection is closing.
-    boost::asio::awaitable<bool> reserve(std::size_t bytes, std::size_t bytes_max);
+    /// Pauses the input until memory() holds the demand. Returns false if the connection is
+    /// closing.
+    boost::asio::awaitable<bool> hold_memory(memory_demand demand);
 
     /// When message() was read from the socket. Messages that were read together have the same
     /// time.
@@ -109,7 +110,7 @@ private:
     websocket_transport transport_;
     std::unique_ptr<websocket_stream> stream_;
     std::string message_;
-    std::optional<memory_reservation> memory_; // Set by attach().
+    std::optional<memory_charge> memory_; // Set by attach().
     const char* rejection_ = nullptr;
     clock::time_point silent_since_;
     clock::time_point large_message_since_;

@@ -2,13 +2,11 @@
 // builds: release
 // load: long
 //
-// A gateway in a container of 256 MiB. The kernel does not enforce that limit here, so the tests compare it with the peak.
-// STREAMLD_CROWD multiplies the number of clients.
+// A gateway in a container of 256 MiB. STREAMLD_CROWD multiplies the number of clients.
 
 import assert from "node:assert/strict";
 import { env } from "node:process";
 import { describe, it } from "node:test";
-import { startGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
@@ -19,9 +17,8 @@ import { needsMount } from "../../support/tools.mjs";
 import { openReader, readEach } from "../../support/transports.mjs";
 import { until, within, workloadSeconds } from "../../support/wait.mjs";
 import { WsClient } from "../../support/websocket.mjs";
+import { assertPeak, becomesIdle, heldBytes, limit, mebibyte, startWithLimit } from "./container.mjs";
 
-const mebibyte = 2 ** 20;
-const limit = 256 * mebibyte;
 const crowd = Number(env.STREAMLD_CROWD ?? 1);
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 const text = (bytes) => JSON.stringify("x".repeat(bytes - 2));
@@ -29,23 +26,7 @@ const ndjson = { "content-type": "application/x-ndjson" };
 const json = { "content-type": "application/json" };
 const largestBatch = Buffer.from(`${text(mebibyte - 1)}\n`.repeat(16));
 
-function startInContainer(t, ...args) {
-  const files = "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes";
-  return startGateway(t, {
-    args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
-    before: ["unshare", "--mount", "--propagation", "private"],
-    shell: `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo ${limit} | tee ${files} >/dev/null || exit 1;`,
-  });
-}
-
-const reserved = (gateway, pool) => metric(gateway, "streamld_memory_reserved_bytes", pool && { pool });
-const becomesIdle = (gateway) => until(async () => (await reserved(gateway)) === 0, "all memory to be released");
-
-async function assertPeak(t, gateway) {
-  const peak = await gateway.rss("VmHWM");
-  t.diagnostic(`the peak was ${Math.round(peak / mebibyte)} MiB`);
-  assert.ok(peak < limit, `the peak was ${peak / mebibyte} MiB`);
-}
+const startInContainer = (t, ...args) => startWithLimit(t, limit, ...args);
 
 /** Sends the start of a request, and then neither sends nor reads. */
 async function stall(t, gateway, request) {
@@ -55,9 +36,16 @@ async function stall(t, gateway, request) {
   return socket;
 }
 
-const stallUpload = (t, gateway, bytes) => stall(t, gateway, `POST /streams/stalled/events?each=element HTTP/1.1\r\nContent-Length: ${bytes}`);
+/** Announces the largest batch, and waits until the gateway holds the part of it that is sent. */
+async function stallUpload(t, gateway, mebibytes) {
+  const before = await heldBytes(gateway, "large_requests");
+  const socket = await stall(t, gateway, `POST /streams/stalled/events?each=element HTTP/1.1\r\nContent-Length: ${16 * mebibyte}`);
+  socket.write(largestBatch.subarray(0, mebibytes * mebibyte));
+  await until(async () => (await heldBytes(gateway, "large_requests")) >= before + mebibytes * mebibyte, "the upload to arrive");
+  return socket;
+}
 
-/** Returns the status of a batch whose length is not announced. */
+/** Returns the status of a batch whose length is not announced, or 0 if it is aborted. */
 async function publishChunked(gateway, stream, body) {
   const { request, response } = openRequest(gateway, {
     method: "POST",
@@ -67,7 +55,7 @@ async function publishChunked(gateway, stream, body) {
     fresh: true,
   });
   request.on("error", () => {}).end(body);
-  return (await response).resume().statusCode;
+  return (await response.catch(() => null))?.resume().statusCode ?? 0;
 }
 
 describe("under a memory limit", { skip: needsMount() }, () => {
@@ -88,7 +76,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
 
     let acknowledged = 1;
     const count = (events) => (status) => {
-      assert.ok([201, 429, 503].includes(status), `${status}`);
+      assert.ok([0, 201, 429, 503].includes(status), `${status}`);
       if (status === 201) acknowledged += events;
     };
     const options = { headers: ndjson, fresh: true, seconds: workloadSeconds };
@@ -148,17 +136,19 @@ describe("under a memory limit", { skip: needsMount() }, () => {
   it("stalled clients delay large requests, but not small ones, live events or health checks", async (t) => {
     const gateway = await startInContainer(t, "--websocket-compression", "on");
     assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
-    await publishBatch(gateway, "medium", Array(10).fill(text(14_000)));
-    const stalled = [await stallUpload(t, gateway, 16 * mebibyte), await stallUpload(t, gateway, Math.floor((16 * mebibyte) / 3))];
-    await until(async () => (await reserved(gateway, "large_requests")) > 63 * mebibyte, "the uploads to take their pool");
-    stalled.push(...(await Promise.all(times(10, () => stall(t, gateway, "GET /streams/history/events HTTP/1.1")))));
-    await until(async () => (await reserved(gateway, "responses")) > 32 * mebibyte, "the readers to take their pool");
+    const stalled = [];
+    for (const mebibytes of [15, 15, 15, 15, 10, 15]) stalled.push(await stallUpload(t, gateway, mebibytes));
+    for (let page = 0; page < 3; page += 1) {
+      stalled.push(await stall(t, gateway, "GET /streams/history/events HTTP/1.1"));
+      await until(() => stalled.at(-1).readableLength > 0, "the reader to hold its page");
+    }
 
     const large = text(500_000);
     const refusals = [1, 2].flatMap((version) => [
       call(overHttp(version, gateway), "POST", at("refused", "/events"), { headers: json, body: large, fresh: true }),
       call(overHttp(version, gateway), "GET", at("history", "/events"), { fresh: true }),
     ]);
+    const aborted = [1, 2].map((version) => publishChunked(overHttp(version, gateway), "refused", large));
     const clients = await Promise.all([false, true, true].map((perMessageDeflate) => WsClient.open(gateway, "", { perMessageDeflate })));
     t.after(() => clients.map((client) => client.terminate()));
     const paused = [
@@ -182,24 +172,38 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       assert.ok(answer.headers["retry-after"]);
     }
     assert.match((await call(gateway, "GET", "/streamld/status")).text, /memory-budget-exhausted/);
-    assert.equal((await call(gateway, "GET", at("medium", "/events"))).json.events.length, 10);
+    assert.deepEqual(await Promise.all(aborted), [0, 0]);
     for (const stream of ["refused", "paused"]) assert.equal((await call(gateway, "GET", at(stream))).status, 404);
     for (const socket of stalled) socket.destroy();
     await Promise.all(paused);
     assert.equal((await streamInfo(gateway, "paused")).head, 3);
-    assert.equal((await call(gateway, "GET", at("history", "/events"))).json.events.length, 9);
+    assert.equal((await call(gateway, "GET", at("history", "/events"))).json.events.length, 8);
     await becomesIdle(gateway);
+  });
+
+  it("stalled uploads and downloads count only what they hold, and block nothing that fits", async (t) => {
+    const gateway = await startInContainer(t);
+    await publishBatch(gateway, "log", Array(10_000).fill(text(500)));
+    for (let upload = 0; upload < 10; upload += 1) await stallUpload(t, gateway, 1);
+    const downloads = await Promise.all(times(100, () => stall(t, gateway, "GET /streams/log/events HTTP/1.1\r\nAccept: application/x-ndjson")));
+    await until(() => downloads.every((socket) => socket.readableLength > 0), "the downloads");
+
+    const pages = times(100, async () => (await call(gateway, "GET", at("log", "/events?last=400&limit=400"))).json.events.length);
+    const batches = times(10, () => publishChunked(gateway, "import", `${text(99)}\n`.repeat(10_000)));
+
+    assert.deepEqual(await Promise.all([...pages, ...batches]), [...Array(100).fill(400), ...Array(10).fill(201)]);
+    assert.equal(await metric(gateway, "streamld_refused_total", { limit: "memory" }), 0);
   });
 
   it("a long-poll without a cursor skips no event for which there is no memory", async (t) => {
     const gateway = await startInContainer(t, "--max-payload", "16MiB");
     await publish(gateway, "large", text(13 * mebibyte), { headers: json });
     const stalled = [];
-    for (const mebibytes of [13, 26]) {
+    for (const mebibytes of [13, 26, 39, 52, 65]) {
       stalled.push(await stall(t, gateway, "GET /streams/large/events/1 HTTP/1.1"));
       await until(async () => {
         const hasResponded = stalled.at(-1).readableLength > 0;
-        return hasResponded && Math.round((await reserved(gateway, "responses")) / mebibyte) === mebibytes;
+        return hasResponded && Math.round((await heldBytes(gateway, "responses")) / mebibyte) === mebibytes;
       }, "the reader to hold its response");
     }
     const poll = call(gateway, "GET", at("large", "/events?wait=60"), { fresh: true });
@@ -229,7 +233,11 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     const gateway = await startInContainer(t, "--shards", "32");
     const total = 100_000;
     for (let first = 0; first < total; first += 10_000)
-      await publishBatch(gateway, "load", times(10_000, (i) => ({ at: (first + i) * 30, host: `web${i % 50}`, a: 1, b: 2, c: 3 })));
+      await publishBatch(
+        gateway,
+        "load",
+        times(10_000, (i) => ({ at: (first + i) * 30, host: `web${i % 50}`, a: 1, b: 2, c: 3 })),
+      );
     const scanned = () => metric(gateway, "streamld_events_delivered_total");
     async function view() {
       const before = await scanned();

@@ -30,8 +30,4 @@ BOOST_AUTO_TEST_CASE(the_least_limit_on_the_way_counts) {
     BOOST_TEST(memory_limit(groups).value() == 1'000'000U);
 }
 
-BOOST_AUTO_TEST_CASE(a_test_has_memory_left) {
-    BOOST_TEST(!streamld::app::is_memory_short());
-}
-
 BOOST_AUTO_TEST_SUITE_END()

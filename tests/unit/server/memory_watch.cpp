@@ -5,6 +5,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -13,17 +15,38 @@ using streamld::app::memory_watch;
 
 BOOST_AUTO_TEST_SUITE(server_memory_watch)
 
-BOOST_AUTO_TEST_CASE(without_a_memory_limit_new_clients_are_accepted) {
+BOOST_AUTO_TEST_CASE(socket_buffers_count_but_the_file_cache_does_not) {
+    using namespace std::chrono_literals;
+    constexpr std::uint64_t percent = 10'000'000'000;
     const streamld::tests::temp_dir folder;
-    const streamld::app::control_groups no_groups{folder.file("cgroup"), folder.file("fs")};
+    const streamld::app::control_groups groups{folder.file("cgroup"), folder.file("fs")};
+    std::filesystem::create_directory(groups.root);
+    std::ofstream{groups.list} << "0::/\n";
+    std::ofstream{groups.root / "memory.max"} << 100 * percent;
     streamld::net::connection_gate gate;
-    gate.set_short_of_memory(true);
     boost::asio::io_context loop;
-    memory_watch watch{loop, gate, no_groups};
+    const auto budget = streamld::app::make_memory_budget(groups);
+    memory_watch watch{loop, gate, budget.get(), groups};
+    auto now = memory_watch::clock::now();
+    const auto evicts = [&](std::chrono::seconds stall) {
+        return now - stall <= budget->evicts_stalled_since.load();
+    };
+    const auto poll = [&](std::uint64_t sockets, std::chrono::milliseconds later) {
+        std::ofstream{groups.root / "memory.stat"} << "file " << 99 * percent << "\nsock "
+                                                   << sockets * percent << '\n';
+        watch.poll(now += later);
+    };
 
-    watch.poll();
-
-    BOOST_TEST(!gate.is_short_of_memory());
+    poll(0, 0s);
+    BOOST_TEST((!evicts(3600s) && !budget->paces_sends));
+    poll(82, 100ms);
+    BOOST_TEST((evicts(60s) && !evicts(30s) && budget->paces_sends));
+    poll(82, 10s);
+    BOOST_TEST((evicts(15s) && !evicts(14s) && !gate.is_short_of_memory()));
+    poll(92, 100ms);
+    BOOST_TEST((evicts(2s) && !evicts(1s) && gate.is_short_of_memory()));
+    poll(0, 100ms);
+    BOOST_TEST((!evicts(3600s) && !gate.is_short_of_memory()));
 }
 
 // Sanitizers have allocators of their own.
@@ -36,10 +59,9 @@ BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
         if (i % 100 != 99) std::string{}.swap(pieces[i]);
     streamld::net::connection_gate gate;
     boost::asio::io_context loop;
-    memory_watch watch{loop, gate};
+    memory_watch watch{loop, gate, nullptr};
 
-    for (int looks = 0; looks < 100; ++looks)
-        watch.poll();
+    watch.poll(memory_watch::clock::now() + std::chrono::seconds(15));
 
     BOOST_TEST(resident() < wanted);
 }
@@ -48,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_thread_returns_the_end_of_its_heap_after_a_large_block_wa
     const auto resident = [] { return streamld::read_process_figures().resident_bytes; };
     streamld::net::connection_gate gate;
     boost::asio::io_context loop;
-    const memory_watch watch{loop, gate};
+    const memory_watch watch{loop, gate, nullptr};
     const auto before = resident();
     auto peak = before;
 

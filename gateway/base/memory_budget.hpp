@@ -1,0 +1,140 @@
+#pragma once
+// Counts the bytes that requests and readers hold, and pauses those that would hold too many. See
+// docs/operations/scaling.md. Any thread can use a budget, but a charge belongs to one thread.
+//
+//  - The uses share one capacity. Each can always have a quarter of it, so none blocks another.
+//  - Paused requests keep what they have, and could wait for each other. One large request and one
+//    response that has begun therefore get an overdraft: they may exceed the capacity to finish.
+//  - If its holder is slow, the next waiter takes the overdraft over, unless much of it is used.
+
+#include <boost/asio/awaitable.hpp>
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+namespace streamld {
+
+/// A body or response of up to this size does not wait for larger ones.
+inline constexpr std::size_t small_bytes_max = std::size_t{64} * 1024;
+
+/// A `window` is what an HTTP/2 client may still send. Windows have a quarter of their own.
+enum class memory_use : std::uint8_t { small_request, large_request, response, window };
+
+[[nodiscard]] constexpr memory_use use_of_request(std::size_t bytes) noexcept {
+    return bytes > small_bytes_max ? memory_use::large_request : memory_use::small_request;
+}
+
+class memory_budget {
+public:
+    using clock = std::chrono::steady_clock;
+
+    /// An HTTP request may pause for `longest_pause`. `report` is called when a pause has lasted a
+    /// second.
+    memory_budget(
+        std::size_t bytes, clock::duration longest_pause, std::function<void()> report = {}
+    )
+        : capacity(bytes), patience(longest_pause), report_long_wait_(std::move(report)) {}
+
+    [[nodiscard]] std::size_t used(memory_use use) const;
+
+    /// True if a charge has been waiting for over a second.
+    [[nodiscard]] bool has_long_wait() const;
+
+    /// Sets how much the process can still grow, by measurement. It also limits the overdrafts.
+    void set_free_bytes(std::int64_t bytes);
+
+    const std::size_t capacity;
+    const clock::duration patience;
+
+    // The memory watch sets these two for the connections, which set the third.
+    std::atomic<bool> paces_sends{false}; // Sockets must keep little unsent data.
+    std::atomic<clock::time_point> evicts_stalled_since{clock::time_point::min()};
+    std::atomic<clock::time_point> evicted_at{clock::time_point::min()};
+
+private:
+    friend class memory_charge;
+    struct waiter;
+
+    struct account {
+        std::size_t used = 0;
+        std::list<std::shared_ptr<waiter>> waiters;
+        std::uint64_t overdraft = 0; // The number of the current one, or 0.
+        clock::time_point overdraft_since;
+    };
+
+    [[nodiscard]] std::size_t total() const noexcept;
+    [[nodiscard]] std::size_t capacity_for(memory_use use) const noexcept;
+    void wake_waiters() noexcept;
+
+    const std::function<void()> report_long_wait_;
+    mutable std::mutex mutex_;
+    std::array<account, 4> accounts_;
+    std::uint64_t overdrafts_ = 0;
+    std::int64_t total_max_ = std::numeric_limits<std::int64_t>::max();
+};
+
+/// What a charge is about to hold. There must also be room for its short-lived `copies`.
+struct memory_demand {
+    memory_use use = memory_use::response;
+    std::size_t bytes = 0;
+    std::size_t copies = 0;
+};
+
+/// The bytes of one request, message or batch. Without a budget, it counts nothing and never waits.
+class memory_charge {
+public:
+    /// Receives the time that has passed, at least ten times per second.
+    using wait_limit = std::function<bool(memory_budget::clock::duration waited)>;
+
+    explicit memory_charge(memory_budget* budget = nullptr) noexcept : budget_(budget) {}
+
+    /// `other` becomes empty, and keeps its budget.
+    memory_charge(memory_charge&& other) noexcept
+        : budget_(other.budget_), bytes_(std::exchange(other.bytes_, 0)),
+          overdraft_(std::exchange(other.overdraft_, 0)), use_(other.use_) {}
+
+    memory_charge& operator=(memory_charge&&) = delete;
+
+    ~memory_charge() { release(); }
+
+    [[nodiscard]] memory_budget* budget() const noexcept { return budget_; }
+
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+
+    /// Counts the demand in place of what it has counted so far, if there is room.
+    [[nodiscard]] bool try_hold(memory_demand demand) noexcept {
+        return budget_ == nullptr || try_take(demand, nullptr);
+    }
+
+    /// The same, but waits for room. Returns false if `gives_up` first.
+    boost::asio::awaitable<bool> hold(memory_demand demand, wait_limit gives_up);
+
+    /// These count bytes that already exist, even if there is no room.
+    void set(memory_use use, std::size_t bytes) noexcept;
+
+    void add(std::size_t bytes) noexcept { set(use_, bytes_ + bytes); }
+
+    void release() noexcept {
+        if (bytes_ > 0) set(use_, 0);
+    }
+
+private:
+    [[nodiscard]] bool try_take(memory_demand demand, const memory_budget::waiter* own) noexcept;
+    void set_locked(memory_use use, std::size_t bytes) noexcept;
+
+    memory_budget* budget_;
+    std::size_t bytes_ = 0;
+    std::uint64_t overdraft_ = 0;
+    memory_use use_ = memory_use::small_request;
+};
+
+} // namespace streamld
