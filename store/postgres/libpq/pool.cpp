@@ -330,7 +330,9 @@ bool pool::has_connection() const noexcept {
 void pool::throw_if_down(const waiter& own, workload kind) {
     std::optional<postgres_fault> fault;
     if (may_log_in(kind)) fault = logins_.obstacle(room());
-    if (!fault && own.attempt) fault = own.attempt->fault;
+    // A later success outdates the fault of a waiter that still has time.
+    if (!fault && own.attempt && (logins_.are_failing() || clock::now() >= own.deadline))
+        fault = own.attempt->fault;
     if (!fault) return;
     const bool is_silent = fault->sqlstate().empty() && clock::now() >= silent_since_ + silence_max;
     if (is_silent || !has_connection()) throw postgres_fault(*fault);
