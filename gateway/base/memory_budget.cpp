@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::chrono::milliseconds overdraft_turn{100};
 constexpr std::chrono::seconds long_memory_wait{1};
+constexpr std::size_t short_batch_bytes_max = std::size_t{512} << 10U;
 
 constexpr std::size_t account_of(memory_use use) noexcept {
     return static_cast<std::size_t>(use);
@@ -92,15 +93,21 @@ bool memory_charge::try_take(memory_demand demand, const memory_budget::waiter* 
     const bool is_next = account.waiters.empty() || account.waiters.front().get() == own;
     const std::size_t capacity = budget_->capacity_for(demand.use);
     if (account.used + growth <= capacity) return (is_next || has_begun) && take();
+    const std::size_t extended = capacity + budget_->capacity / 8;
+    const bool is_short = demand.use == large_request && demand.bytes <= short_batch_bytes_max;
+    if (is_short && account.used >= extended &&
+        account.used - account.overdraft_bytes + growth <= extended)
+        return take();
     if (!is_next || !has_begun) return false;
 
     const auto now = memory_budget::clock::now();
-    const bool may_take_over = now - account.overdraft_since >= overdraft_turn &&
-                               account.used < capacity + budget_->capacity / 8;
+    const bool may_take_over =
+        now - account.overdraft_since >= overdraft_turn && account.used < extended;
     if (account.overdraft != 0 && !may_take_over) return false;
     take();
     account.overdraft = overdraft_ = ++budget_->overdrafts_;
     account.overdraft_since = now;
+    account.overdraft_bytes = bytes_;
     return true;
 }
 
@@ -109,8 +116,8 @@ boost::asio::awaitable<bool> memory_charge::hold(memory_demand demand, wait_limi
     const auto loop = co_await boost::asio::this_coro::executor;
     const auto own = std::make_shared<memory_budget::waiter>(loop);
     auto& waiters = budget_->accounts_[account_of(demand.use)].waiters;
-    // A response that has begun must not wait for those that cannot start until it has ended.
-    const bool goes_first = demand.use == memory_use::response && bytes_ > small_bytes_max;
+    // Work that has begun must not wait for work that cannot start until it has ended.
+    const bool goes_first = demand.use != memory_use::large_request && bytes_ > small_bytes_max;
     std::unique_lock lock(budget_->mutex_);
     const auto place = waiters.insert(goes_first ? waiters.begin() : waiters.end(), own);
     lock.unlock();
@@ -138,6 +145,8 @@ void memory_charge::set(memory_use use, std::size_t bytes) noexcept {
 void memory_charge::set_locked(memory_use use, std::size_t bytes) noexcept {
     memory_budget::account& before = budget_->accounts_[account_of(use_)];
     const bool has_ended = use != use_ || bytes == 0;
+    if (overdraft_ != 0 && before.overdraft == overdraft_)
+        before.overdraft_bytes = has_ended ? 0 : bytes;
     if (has_ended && before.overdraft == std::exchange(overdraft_, 0)) before.overdraft = 0;
     before.used -= bytes_;
     budget_->accounts_[account_of(use)].used += bytes;

@@ -6,6 +6,7 @@
 //  - Paused requests keep what they have, and could wait for each other. One large request and one
 //    response that has begun therefore get an overdraft: they may exceed the capacity to finish.
 //  - If its holder is slow, the next waiter takes the overdraft over, unless much of it is used.
+//    Even then, a further eighth of the capacity serves short batches.
 
 #include <boost/asio/awaitable.hpp>
 
@@ -69,6 +70,7 @@ private:
         std::list<std::shared_ptr<waiter>> waiters;
         std::uint64_t overdraft = 0; // The number of the current one, or 0.
         clock::time_point overdraft_since;
+        std::size_t overdraft_bytes = 0; // All that its holder has.
     };
 
     [[nodiscard]] std::size_t total() const noexcept;

@@ -79,6 +79,7 @@ boost::asio::awaitable<void> subscription::query_store(step query) {
         co_return stop(ending::gap);
     } catch (const store::error& error) { // The store's observer has logged it.
         failure = error.which();
+        if (memory_) memory_->settle();
     }
     // A subscriber that lacks no events outlasts any outage.
     if (query == step::locate_repair) co_return co_await hub_.pause(std::chrono::milliseconds(250));
@@ -103,7 +104,7 @@ boost::asio::awaitable<void> subscription::wait_for_gate() {
 /// A long-poll returns what it has. Any other read stops if the memory stays short.
 boost::asio::awaitable<void> subscription::wait_for_memory() {
     if (batch_.shrink()) co_return memory_->forget_refusal();
-    const bool is_poll = kind_ == read_kind::long_poll;
+    const bool is_poll = kind_ == read_kind::long_poll && (may_wait_ || has_sent_items_);
     const auto is_stopped = [this] { return stopped_ || sink_.is_gone() || hub_.is_draining(); };
     if (!is_poll || !has_sent_items_) co_await memory_->wait(is_stopped);
     if (!lacks_memory() || sink_.is_gone()) co_return;

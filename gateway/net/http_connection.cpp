@@ -258,8 +258,10 @@ asio::awaitable<body_state>
 http_connection::receive_body(std::string& into, std::size_t bytes_max) {
     if (memory_.budget() != nullptr && heard_->body.size() >= small_bytes_max) {
         const memory_demand demand = body_demand();
+        const auto paused_at = wire::clock::now();
         const bool has_memory = co_await hold_memory(demand);
         if (!has_memory) co_return body_state::no_memory;
+        body_end_ += wire::clock::now() - paused_at;
         // This avoids copies, and the pages take no memory until they are written.
         heard_->body.reserve(heard_->head.content_length.value_or(0));
     }

@@ -68,7 +68,7 @@ read_batches(exchange& request, const store::append_request& options) {
         // Requests take turns here, so each must count its events before the others continue.
         if (++events % events_per_count != 0) continue;
         const memory_demand demand{
-            memory_use::large_request, body.size() + event_overhead(events, batches.size())};
+            use_of_request(body.size()), body.size() + event_overhead(events, batches.size())};
         const bool has_memory = co_await request.http->hold_memory(demand);
         if (!has_memory) throw memory_refusal(request);
     }

@@ -143,10 +143,14 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       await until(() => stalled.at(-1).readableLength > 0, "the reader to hold its page");
     }
 
-    const large = text(500_000);
+    assert.equal(await publishChunked(gateway, "short", text(300_000)), 201);
+    const addressed = '{"streamId":"many","payload":1}\n'.repeat(600);
+    assert.equal((await call(gateway, "POST", "/events", { headers: ndjson, body: addressed })).status, 201);
+    const large = text(900_000);
     const refusals = [1, 2].flatMap((version) => [
       call(overHttp(version, gateway), "POST", at("refused", "/events"), { headers: json, body: large, fresh: true }),
       call(overHttp(version, gateway), "GET", at("history", "/events"), { fresh: true }),
+      call(overHttp(version, gateway), "GET", at("history", "/events?last=2&wait=0"), { fresh: true }),
     ]);
     const aborted = [1, 2].map((version) => publishChunked(overHttp(version, gateway), "refused", large));
     const clients = await Promise.all([false, true, true].map((perMessageDeflate) => WsClient.open(gateway, "", { perMessageDeflate })));
