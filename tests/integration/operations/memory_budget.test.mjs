@@ -138,12 +138,12 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
     const stalled = [];
     for (const mebibytes of [15, 15, 15, 15, 10, 15]) stalled.push(await stallUpload(t, gateway, mebibytes));
+    assert.equal(await publishChunked(gateway, "short", text(300_000)), 201);
     for (let page = 0; page < 3; page += 1) {
       stalled.push(await stall(t, gateway, "GET /streams/history/events HTTP/1.1"));
       await until(() => stalled.at(-1).readableLength > 0, "the reader to hold its page");
     }
 
-    assert.equal(await publishChunked(gateway, "short", text(300_000)), 201);
     const addressed = '{"streamId":"many","payload":1}\n'.repeat(600);
     assert.equal((await call(gateway, "POST", "/events", { headers: ndjson, body: addressed })).status, 201);
     const large = text(900_000);
