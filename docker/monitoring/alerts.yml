@@ -111,7 +111,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The container of {{ $labels.instance }} is almost out of memory"
-          description: The gateway is refusing new clients. Raise the container's memory limit, or add a gateway.
+          description: The gateway is refusing new readers. Raise the container's memory limit, or add a gateway.
 
       - alert: StreamldNearsFileLimit
         expr: streamld_process_open_fds / streamld_process_max_fds > 0.8

@@ -264,7 +264,7 @@ void write_process(metric_writer& out, const process_figures& process, std::stri
     );
     out.gauge(
         "memory_short",
-        "1 if new clients are refused because the container's memory is nearly exhausted; "
+        "1 if new readers are refused because the container's memory is nearly exhausted; "
         "otherwise 0.",
         process.is_memory_short ? 1 : 0
     );

@@ -59,20 +59,19 @@ gateway::gateway(
       watched_(
           store::with_priority(*engine_, store::read_priority::service), settings.metrics_streams
       ),
-      summaries_(settings.hub.summary_bytes_max), services_{
-                                                      .engine = *engine_,
-                                                      .fanout = fanout_,
-                                                      .authenticator = who_,
-                                                      .retention_rules = rules_,
-                                                      .schema_rules = schemas_,
-                                                      .appends = appends_,
-                                                      .watched = watched_,
-                                                      .summaries = summaries_,
-                                                      .metrics_text =
-                                                          [this](const metrics_filter& filter) {
-                                                              return metrics_text(filter);
-                                                          },
-                                                  } {
+      summaries_(settings.hub.summary_bytes_max),
+      // This must follow all the members that it refers to.
+      services_{
+          .engine = *engine_,
+          .fanout = fanout_,
+          .authenticator = who_,
+          .retention_rules = rules_,
+          .schema_rules = schemas_,
+          .appends = appends_,
+          .watched = watched_,
+          .summaries = summaries_,
+          .metrics_text = [this](const metrics_filter& filter) { return metrics_text(filter); },
+      } {
     services_.limits.memory = memory_.get();
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)

@@ -96,14 +96,16 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     page_facts facts = facts_at_start(opened, options.format, options.limit);
     page_sink page(options.limit, page_bytes_max, request.http->memory());
     bounded_read read(request, transport::longpoll, std::move(opened), page);
+    const auto& source = read.source<stream_subscription>();
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
-        return now >= (page.is_waiting() ? options.deadline : options.deadline + page_reading_max);
+        if (page.is_waiting()) return now >= options.deadline;
+        // A wait for memory has its own time limit.
+        return now >= options.deadline + page_reading_max && !source.lacks_memory();
     };
     if (options.wait.count() == 0) read.finish_at_head();
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
-    const auto& source = read.source<stream_subscription>();
     facts.bounds = source.bounds();
     count_events(facts, page, source);
     co_await refresh_bounds(request.shard.hub, facts);

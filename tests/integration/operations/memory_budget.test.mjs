@@ -151,7 +151,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       call(overHttp(version, gateway), "POST", at("refused", "/events"), { headers: json, body: large, fresh: true }),
       call(overHttp(version, gateway), "GET", at("history", "/events"), { fresh: true }),
     ]);
-    const poll = call(gateway, "GET", at("history", "/events?last=2&wait=0"), { fresh: true });
+    refusals.push(call(gateway, "GET", at("history", "/events?last=2&wait=0"), { fresh: true }));
     const aborted = [1, 2].map((version) => publishChunked(overHttp(version, gateway), "refused", large));
     const clients = await Promise.all([false, true, true].map((perMessageDeflate) => WsClient.open(gateway, "", { perMessageDeflate })));
     t.after(() => clients.map((client) => client.terminate()));
@@ -176,9 +176,6 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       assert.ok(answer.headers["retry-after"]);
     }
     assert.match((await call(gateway, "GET", "/streamld/status")).text, /memory-budget-exhausted/);
-    // The time limit of the page can end before the wait for memory. The cursor must then stay in place.
-    const { status, json: polled } = await poll;
-    if (status !== 429) assert.deepEqual([polled.events, polled.next, polled.head], [[], 14, 16]);
     assert.deepEqual(await Promise.all(aborted), [0, 0]);
     for (const stream of ["refused", "paused"]) assert.equal((await call(gateway, "GET", at(stream))).status, 404);
     for (const socket of stalled) socket.destroy();
