@@ -25,7 +25,7 @@ services:
     healthcheck:
       # Check over TCP, because Postgres already accepts connections on its Unix socket while it initializes.
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=streamld"]
-      interval: 2s
+      interval: 10s
       start_period: 60s
     # Postgres writes a checkpoint when it shuts down, which can take a while.
     stop_grace_period: 60s

@@ -64,6 +64,10 @@ void logins::cancel_all() noexcept {
     }
 }
 
+bool logins::must_wait() const noexcept {
+    return !running_.empty() && clock::now() < running_.back()->began + significant_timeout;
+}
+
 std::optional<postgres_fault> logins::obstacle(std::size_t room) {
     if (fault_ && clock::now() < paused_until_) return fault_;
     if (stalled_.count() >= room) return stalled_login();

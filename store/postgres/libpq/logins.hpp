@@ -41,6 +41,10 @@ public:
 
     [[nodiscard]] std::size_t running() const noexcept { return running_.size(); }
 
+    /// Logins run one at a time, unless one hangs. They are expensive, so an overloaded server
+    /// would complete none of many in time, and their retries would keep it overloaded.
+    [[nodiscard]] bool must_wait() const noexcept;
+
     /// Returns why no login may start now, if the pool may have `room` more sessions.
     [[nodiscard]] std::optional<postgres_fault> obstacle(std::size_t room);
 

@@ -301,7 +301,7 @@ void pool::start_logins(workload kind) noexcept {
     std::size_t waiting = 0;
     for (waiter& next : *state.queue) {
         if (next.granted || ++waiting <= state.logging_in || next.is_logging_in()) continue;
-        if (!may_log_in(kind) || logins_.obstacle(room())) return;
+        if (!may_log_in(kind) || logins_.must_wait() || logins_.obstacle(room())) return;
         if (clock::now() >= next.wait_until) continue;
         ++state.logging_in;
         next.attempt =

@@ -4,6 +4,7 @@
 #include "support/postgres_server.hpp"
 #include "unit/store/postgres_session.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/test/unit_test.hpp>
 
 #include <chrono>
@@ -318,6 +319,30 @@ BOOST_AUTO_TEST_CASE(absent_database_is_not_stormed) {
     BOOST_TEST(first.find("/nonexistent") != std::string::npos);
     BOOST_TEST((steady_clock::now() - began < seconds(30)));
     BOOST_TEST(connections.open_connections() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_crowd_starts_one_login_and_another_when_that_hangs) {
+    run_loop loop;
+    asio::ip::tcp::acceptor silent(loop.context(), {asio::ip::address_v4::loopback(), 0});
+    const auto port = std::to_string(silent.local_endpoint().port());
+    const dsn where = dsn::parse("postgres://u@127.0.0.1:" + port + "/d");
+    pool connections(loop.context().get_executor(), where, {16});
+    const auto began = steady_clock::now();
+    int failed = 0;
+
+    for (const workload kind : {workload::live, workload::history, workload::write})
+        asio::co_spawn(
+            loop.context(),
+            connections.acquire(kind, soon()),
+            [&](const std::exception_ptr& fault, const lease&) { failed += fault ? 1 : 0; }
+        );
+    while (connections.open_connections() < 2)
+        loop.context().run_one();
+
+    BOOST_TEST((steady_clock::now() - began >= seconds(1)));
+    silent.close();
+    while (failed < 3)
+        loop.context().run_one();
 }
 
 BOOST_AUTO_TEST_CASE(lease_and_waiter_may_outlive_the_pool) {
