@@ -3,6 +3,8 @@
 #include "store/sqlite/deletion_runs.hpp"
 #include "store/sqlite/stream_table.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <algorithm>
 #include <map>
 
@@ -37,17 +39,49 @@ bool is_live_row(const statement& row) {
     return row.integer(7) != 0;
 }
 
-journal_entry entry_of_row(const statement& row) {
+journal_entry entry_without_epoch(const statement& row) {
     journal_entry entry;
     entry.position = row.integer(0);
     entry.kind = static_cast<journal_kind>(row.integer(1));
     entry.stream = row.bytes(2);
     entry.after = row.integer(3);
     entry.through = row.integer(4);
+    return entry;
+}
+
+journal_entry entry_of_row(const statement& row) {
+    journal_entry entry = entry_without_epoch(row);
     if (entry.kind != journal_kind::deletion) entry.epoch = row.bytes(5);
     entry.is_abandoned = entry.kind == journal_kind::end && !row.is_null(8);
     return entry;
 }
+
+/// Converts the rows of a long page, and looks up each stream only until it has a live row of
+/// events. Its later rows of events are live too.
+struct stream_memo {
+    static constexpr std::size_t entries_min = 513;
+    static constexpr const char* rows = R"(
+        SELECT position, kind, stream, previous, head
+        FROM streamld_journal
+        WHERE position > ?1 AND position <= ?2 AND stream >= ?3 AND stream < ?3 || x'FF' AND (?4 OR kind <> 2)
+        ORDER BY position)";
+
+    connection& db;
+    boost::unordered_flat_map<std::string, std::string> epochs = {};
+
+    std::optional<journal_entry> live_entry(const statement& row) {
+        journal_entry entry = entry_without_epoch(row);
+        const bool names_events = entry.kind == journal_kind::events;
+        if (const auto known = epochs.find(entry.stream); names_events && known != epochs.end()) {
+            entry.epoch = known->second;
+            return entry;
+        }
+        const auto joined = db.query(journal_rows, entry.position - 1, entry.position, "", true);
+        if (!joined->step() || !is_live_row(*joined)) return std::nullopt;
+        if (names_events) epochs.emplace(entry.stream, joined->bytes(5));
+        return entry_of_row(*joined);
+    }
+};
 
 /// Divides the next `rows` rows of the journal into ranges, with or without the runs of deletions.
 struct range_cursor {
@@ -91,16 +125,21 @@ bool scan_journal(
     journal_page& page
 ) {
     range_cursor ranges{db, page.scanned, page.head, rows, with_deletions};
+    const bool is_long = request.entries_max >= stream_memo::entries_min;
+    const char* const sql = is_long ? stream_memo::rows : journal_rows;
+    stream_memo memo{db};
     while (const auto range = ranges.next()) {
         const auto row =
-            db.query(journal_rows, range->after, range->through, request.prefix, with_deletions);
+            db.query(sql, range->after, range->through, request.prefix, with_deletions);
         while (row->step()) {
-            if (!is_live_row(*row)) continue;
+            if (!is_long && !is_live_row(*row)) continue;
+            auto entry = is_long ? memo.live_entry(*row) : entry_of_row(*row);
+            if (!entry) continue;
             if (page.entries.size() == request.entries_max) {
                 page.scanned = page.entries.back().position;
                 return true;
             }
-            page.entries.push_back(entry_of_row(*row));
+            page.entries.push_back(std::move(*entry));
         }
     }
     page.scanned = ranges.position;
@@ -239,7 +278,7 @@ journal_page read_journal(connection& db, const journal_request& request, bool w
             : std::min({rows_to_fill, page.head - page.scanned, scanned_rows_max});
     linked_search search{
         db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup, with_deletions};
-    if (search.run(request.prefix))
+    if (rows_to_fill > 2 * wanted && search.run(request.prefix))
         search.complete(page);
     else
         scan_journal(db, request, with_deletions, std::max(rows, scanned_rows_min), page);

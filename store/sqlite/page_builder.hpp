@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
 private:
-    static constexpr std::size_t first_chunk = 4096;
+    static constexpr std::size_t first_chunk = 256; // A slice can have thousands of pages.
     // Below malloc's threshold for mapping, where each page of a chunk would cost a fault.
     static constexpr std::size_t chunk_max = std::size_t{64} << 10;
 

@@ -61,6 +61,24 @@ CONTRACT_CASE(wanted_streams_and_prefixes_omit_all_others) {
     }
 }
 
+CONTRACT_CASE(long_pages_have_the_same_entries_as_short_ones) {
+    for (int event = 0; event < 640; ++event) {
+        store.publish((event % 4 == 0 ? "other." : "d.") + std::to_string(event % 9), "1");
+        if (event == 99) delete_stream(store, "d.1");
+    }
+    store.publish("rare", "1");
+    store.trim("d.2", 20);
+    store.close_stream("d.3");
+    delete_stream(store, "d.4");
+
+    for (const char* prefix : {"", "d.", "rare"})
+        for (const std::size_t page_size : {513U, 20'000U})
+            BOOST_TEST(
+                journal_story(store, {0, prefix, page_size}) ==
+                journal_story(store, {0, prefix, 100})
+            );
+}
+
 CONTRACT_CASE(of_trimmed_events_the_entry_of_the_horizon_stays) {
     for (int round = 0; round < 3; ++round) {
         store.publish("a", "1");

@@ -1,12 +1,16 @@
 #include "store/postgres/read/journal_table.hpp"
 
 #include "store/common/json_text.hpp"
+#include "store/postgres/libpq/index_plans.hpp"
 #include "store/postgres/read/page_builder.hpp"
 #include "store/postgres/sql_files.hpp"
 #include "store/postgres/stream_table.hpp"
 #include "store/postgres/write_transaction.hpp"
 
+#include <boost/endian/buffers.hpp>
+
 #include <algorithm>
+#include <cstring>
 #include <exception>
 #include <utility>
 
@@ -18,6 +22,9 @@ using boost::asio::awaitable;
 
 constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
 constexpr std::size_t journal_rows_max = 4096; // In one page.
+// A request for more entries than a usual page has is read with a plain scan, if that pays.
+constexpr std::size_t scanned_rows_min = 513;
+constexpr std::size_t scanned_rows_max = 16384;
 constexpr std::int64_t tail_bytes_max = 65536;
 
 constexpr const char* unplaced_statement = R"(
@@ -61,14 +68,52 @@ std::vector<std::string> valid_names(std::vector<std::string> names) {
     return names;
 }
 
-awaitable<journal_page> read_placed(connection& db, query select, deadline_t deadline) {
-    const result rows = co_await ask(db, std::move(select), deadline);
-    std::vector<journal_row> entries = rows.all<journal_row>();
-    journal_page page = entries.back().to_empty_page();
-    page.scanned = entries.back().position;
-    entries.pop_back();
-    for (const journal_row& entry : entries)
-        page.entries.push_back(entry.to_entry());
+/// A row of read_journal.sql.
+struct page_row {
+    journal_row entry;
+    std::string_view packed;
+};
+
+/// Returns the entries in the order of their positions.
+std::vector<journal_entry> entries_in(const std::vector<page_row>& rows) {
+    std::vector<std::tuple<std::int64_t, offset_t, offset_t, const journal_row*>> found;
+    for (const auto& [row, packed] : rows) {
+        if (packed.empty()) found.emplace_back(row.position, row.after, row.through, &row);
+        std::array<boost::endian::big_int64_buf_t, 3> numbers{};
+        for (std::size_t at = 0; at + sizeof numbers <= packed.size(); at += sizeof numbers) {
+            std::memcpy(numbers.data(), &packed[at], sizeof numbers);
+            const auto& [position, after, through] = numbers;
+            if (through.value() >= row.after)
+                found.emplace_back(position.value(), after.value(), through.value(), &row);
+        }
+    }
+    std::ranges::sort(found, {}, [](const auto& each) { return std::get<0>(each); });
+    std::vector<journal_entry> entries;
+    entries.reserve(found.size());
+    for (const auto& [position, after, through, row] : found) {
+        journal_entry& entry = entries.emplace_back(row->to_entry());
+        entry.position = position;
+        entry.after = after;
+        entry.through = through;
+    }
+    return entries;
+}
+
+bool is_long(const journal_request& request) noexcept {
+    return request.entries_max >= scanned_rows_min;
+}
+
+awaitable<journal_page>
+read_placed(connection& db, query select, bool may_scan, deadline_t deadline) {
+    auto reading = may_scan ? ask_with_index_plans(db, std::move(select), deadline)
+                            : ask(db, std::move(select), deadline);
+    const result rows = co_await std::move(reading);
+    std::vector<page_row> all = rows.all<page_row>();
+    if (all.empty()) throw unexpected_reply();
+    journal_page page = all.back().entry.to_empty_page();
+    page.scanned = all.back().entry.position;
+    all.pop_back();
+    page.entries = entries_in(all);
     co_return page;
 }
 
@@ -87,7 +132,7 @@ read_with_unplaced(connection& db, journal_request request, query select, deadli
         const result serial = co_await ask(db, std::move(find_loss), deadline);
         unplaced_loss = serial.one<std::int64_t>();
     }
-    journal_page page = co_await read_placed(db, std::move(select), deadline);
+    journal_page page = co_await read_placed(db, std::move(select), is_long(request), deadline);
     page.unplaced_loss = unplaced_loss;
     page.unplaced = std::move(unplaced);
     co_return page;
@@ -105,19 +150,22 @@ awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline
 
 query journal_reader::page_query(const journal_request& request, bool with_deletions) const {
     const bool is_current = restores_.has_current_functions();
+    const auto parts = std::string(is_current ? ":has_current_functions " : "") +
+                       (is_long(request) ? ":is_long" : "");
     // The server takes only UTF-8, and no name begins with a control character either.
     query select(
-        query_file("read/read_journal", is_current ? ":has_current_functions" : ""),
+        query_file("read/read_journal", parts),
         request.after,
         is_plain_utf8(request.prefix) ? request.prefix : "\n",
         std::min(request.entries_max, journal_rows_max)
     );
-    if (is_current)
+    if (is_current || is_long(request))
         select.bind(
             valid_names(request.wanted_streams),
             valid_names(request.wanted_prefixes),
             with_deletions
         );
+    if (is_long(request)) select.bind(std::min(request.entries_max, scanned_rows_max));
     select.allow_prepare();
     return select;
 }
@@ -140,7 +188,7 @@ awaitable<journal_page> journal_reader::read(
     auto work = [&](connection& db) {
         query select = page_query(request, with_deletions);
         return standby_ != nullptr ? read_with_unplaced(db, request, std::move(select), deadline)
-                                   : read_placed(db, std::move(select), deadline);
+                                   : read_placed(db, std::move(select), is_long(request), deadline);
     };
     auto page =
         co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);

@@ -16,8 +16,8 @@ void add_events(event_page& page, const result& rows);
 /// Converts the result of streamld.follow_journal(), which must have a row.
 [[nodiscard]] journal_tail journal_tail_in(const result& rows, std::int64_t after);
 
-/// A row of read_journal.sql. streamld.follow_journal() has the same columns after those of an
-/// event.
+/// The first columns of read_journal.sql. streamld.follow_journal() has the same columns after
+/// those of an event.
 struct journal_row {
     std::int64_t position = 0;
     journal_kind kind = journal_kind::events;
