@@ -35,6 +35,13 @@ std::size_t memory_budget::used(memory_use use) const {
     return accounts_[account_of(use)].used;
 }
 
+std::size_t memory_budget::spare_bytes() const {
+    const std::lock_guard lock(mutex_);
+    const auto most =
+        std::clamp<std::int64_t>(total_max_, 0, static_cast<std::int64_t>(capacity / 4));
+    return std::max(static_cast<std::size_t>(most), total()) - total();
+}
+
 bool memory_budget::has_long_wait() const {
     const std::lock_guard lock(mutex_);
     return std::ranges::any_of(accounts_, [](const account& each) {

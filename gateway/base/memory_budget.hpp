@@ -47,6 +47,9 @@ public:
 
     [[nodiscard]] std::size_t used(memory_use use) const;
 
+    /// What a response may take only to be faster. It leaves most of the budget to the others.
+    [[nodiscard]] std::size_t spare_bytes() const;
+
     /// True if a charge has been waiting for over a second.
     [[nodiscard]] bool has_long_wait() const;
 

@@ -105,6 +105,7 @@ double bucket_reader::remaining_work() const noexcept {
 /// Passes one segment, or waits until another read has scanned it.
 bucket_reader::outcome bucket_reader::take_step() {
     segment_ptr known = cached_.find(position_);
+    if (known) note_scan(known->read_began_at, known->scanned_at);
     if (known && !known->sources.empty()) {
         const bool is_current = co_await are_unchanged(known->sources);
         if (!is_current) cached_.erase(std::exchange(known, nullptr));
@@ -113,6 +114,7 @@ bucket_reader::outcome bucket_reader::take_step() {
     if (known && known->from == position_ && known->to <= range_.to)
         merged = result_.summary.merge(*known, assumed_step_max_ms_);
     if (merged == merge_result::merged) {
+        report_losses(*known);
         position_ = known->to;
         if (std::exchange(is_in_long_scan_, false)) cached_.release();
         if (slice_.is_over()) co_await slice_.yield();
@@ -147,7 +149,31 @@ awaitable<bool> bucket_reader::are_unchanged(const journal_sources& sources) {
     });
 }
 
+/// A scan omits the entries that were trimmed after bounds_ was read, and finds that loss in a
+/// later segment. The summary of another read may lack it, so it must be checked against new
+/// bounds.
+void bucket_reader::note_scan(clock::time_point read_began_at, clock::time_point scanned_at) {
+    if (newer_read_ && newer_read_ != read_began_at) {
+        bounds_.clear();
+        bounds_since_ = clock::now();
+        newer_read_.reset();
+    }
+    if (scanned_at > bounds_since_) newer_read_ = read_began_at;
+}
+
+/// Gives the same notice as a scan of the segment. Events that precede `since` are not missed.
+void bucket_reader::report_losses(const segment_summary& segment) {
+    for (const journal_loss& loss : segment.losses) {
+        if (loss.position <= range_.began && loss.next_event_ms < range_.since) continue;
+        // Another read may have stored the segment after this one had read the bounds.
+        store::stream_bounds bounds = bounds_.at(loss.stream);
+        bounds.horizon = segment.sources.at(loss.stream).after;
+        result_.omitted.add(store::judge_read({.position = loss.after}, bounds).omitted);
+    }
+}
+
 bucket_reader::outcome bucket_reader::scan_segment(bool records) {
+    note_scan(began_at_, clock::time_point::max());
     const range_place from = position_;
     sink_.begin_segment(records);
     range_place stop;
@@ -158,13 +184,15 @@ bucket_reader::outcome bucket_reader::scan_segment(bool records) {
         position_ = std::min((*source_)->range_position(), stop);
         is_in_long_scan_ = position_.first - from.first + sink_.segment_work() >= segment_work_min;
         co_await slice_.yield(); // Cached pages arrive without any wait.
-    } while (position_ < stop && !is_in_long_scan_);
+    } while (position_ < stop && (!is_in_long_scan_ || !sink_.may_end_segment()));
     ++scanned_segments_;
 
     // A short segment at the end of the range would be followed by another one for each read.
     if (position_ == range_.to && !is_in_long_scan_) co_return std::nullopt;
     auto segment = sink_.finish_segment(from, position_);
     if (!segment) co_return std::nullopt;
+    segment->read_began_at = began_at_;
+    segment->scanned_at = clock::now();
     if (segment->memory() > shard_.cache.segment_bytes_max()) segment->drop_rows();
     const auto shared = std::make_shared<const segment_summary>(std::move(*segment));
     cached_.store(shared);

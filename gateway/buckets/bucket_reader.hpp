@@ -12,7 +12,7 @@
 
 namespace streamld {
 
-/// The events of a range. With the selection, all members except the places form the cache's key.
+/// The events of a range. With the selection, the members before the places form the cache's key.
 struct bucket_range {
     std::string name;                 // Of the stream or the pattern.
     std::string epoch;                // Of the stream or the journal.
@@ -21,6 +21,9 @@ struct bucket_range {
     range_place from;
     range_place to;
     bool may_skip_start = false; // A trim can remove the first events without causing a gap.
+    // As in the journal_position of a pattern's start.
+    std::int64_t began = 0;
+    std::int64_t since = 0;
 };
 
 class bucket_reader {
@@ -49,6 +52,7 @@ public:
     boost::asio::awaitable<ending> run(subscription& source);
 
 private:
+    using clock = std::chrono::steady_clock;
     using outcome = boost::asio::awaitable<std::optional<ending>>;
 
     outcome take_step();
@@ -56,6 +60,8 @@ private:
     outcome deliver_page(range_place stop);
     outcome wait_until(std::function<bool()> is_over);
     boost::asio::awaitable<bool> are_unchanged(const journal_sources& sources);
+    void note_scan(clock::time_point read_began_at, clock::time_point scanned_at);
+    void report_losses(const segment_summary& segment);
     boost::asio::awaitable<void> coarsen_stored();
     [[nodiscard]] double remaining_work() const noexcept;
 
@@ -73,6 +79,9 @@ private:
     bool is_in_long_scan_ = false; // The last step has scanned a whole segment.
     std::vector<std::weak_ptr<const segment_summary>> stored_;
     std::map<std::string, store::stream_bounds> bounds_; // Of the streams of a pattern.
+    const clock::time_point began_at_ = clock::now();
+    clock::time_point bounds_since_ = began_at_;
+    std::optional<clock::time_point> newer_read_; // It has scanned a passed segment since then.
 };
 
 } // namespace streamld

@@ -10,6 +10,7 @@ namespace streamld {
 namespace {
 
 constexpr std::size_t segment_groups_max = 1024;
+constexpr std::size_t segment_sources_max = 3584;
 constexpr std::size_t small_event_bytes = 256;
 constexpr std::int64_t any_step_ms = std::numeric_limits<std::int64_t>::max();
 
@@ -33,6 +34,7 @@ void bucket_sink::begin_segment(bool records) {
     work_ = 0;
     has_wanted_samples_ = false;
     sources_.clear();
+    losses_.clear();
     recorded_.reset();
     if (records) recorded_ = empty_segment();
 }
@@ -53,8 +55,16 @@ void bucket_sink::frames(const frame_slice& slice) {
 void bucket_sink::read_journal(const journal_coverage& page) {
     is_ready_ = false;
     work_ += static_cast<std::int64_t>(page.events);
-    if (page.has_losses) recorded_.reset();
-    if (recorded_) sources_.insert(page.sources.begin(), page.sources.end());
+    is_inside_slice_ = page.is_continued;
+    if (page.is_outdated) recorded_.reset();
+    if (!recorded_) return;
+    sources_.insert(page.sources.begin(), page.sources.end());
+    for (const journal_loss& loss : page.losses)
+        if (range_place(loss.position, loss.after) < stop_) losses_.push_back(loss);
+}
+
+bool bucket_sink::may_end_segment() const noexcept {
+    return !is_inside_slice_ || sources_.size() >= segment_sources_max;
 }
 
 std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
@@ -81,6 +91,7 @@ std::optional<segment_summary> bucket_sink::finish_segment(range_place from, ran
     if (!recorded_) return std::nullopt;
     segment_summary segment = recorded_->to_segment(from, to);
     segment.sources = std::move(sources_);
+    segment.losses = std::move(losses_);
     return segment;
 }
 
@@ -95,6 +106,9 @@ std::optional<segment_summary> bucket_sink::coarsen(const segment_summary& segme
     if (wider.table().size() == segment.rows.size()) return std::nullopt;
     segment_summary smaller = wider.to_segment(segment.from, segment.to);
     smaller.sources = segment.sources;
+    smaller.losses = segment.losses;
+    smaller.read_began_at = segment.read_began_at;
+    smaller.scanned_at = segment.scanned_at;
     return smaller;
 }
 

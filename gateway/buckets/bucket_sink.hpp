@@ -38,6 +38,9 @@ public:
     /// Measures the work for the segment so far in small events, without the places it has passed.
     [[nodiscard]] std::int64_t segment_work() const noexcept { return work_; }
 
+    /// A pattern's segment lists its streams, so it should be as long as a slice of the journal.
+    [[nodiscard]] bool may_end_segment() const noexcept;
+
     /// Returns nothing if the segment was not recorded, or if it may lack events.
     [[nodiscard]] std::optional<segment_summary> finish_segment(range_place from, range_place to);
 
@@ -82,6 +85,8 @@ private:
     std::int64_t work_ = 0;
     std::optional<bucket_summary> recorded_;
     journal_sources sources_;
+    std::vector<journal_loss> losses_;
+    bool is_inside_slice_ = false;
     std::int64_t result_step_ms_ = 1; // As of the page's start.
     bool has_wanted_samples_ = false; // The segment has samples in the result's period.
 };

@@ -15,7 +15,9 @@ void segment_summary::drop_rows() noexcept {
 std::size_t segment_summary::memory() const noexcept {
     constexpr std::size_t map_node_bytes = 4 * sizeof(void*);
     std::size_t bytes = cached_object_bytes<segment_summary>() + heap_bytes(rows);
-    bytes += heap_bytes(groups);
+    bytes += heap_bytes(groups) + heap_bytes(losses);
+    for (const journal_loss& loss : losses)
+        bytes += heap_bytes(loss.stream);
     for (const std::string& labels : groups)
         bytes += heap_bytes(labels);
     for (const auto& source : sources)

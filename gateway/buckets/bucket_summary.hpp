@@ -6,6 +6,7 @@
 #include "buckets/sample_extractor.hpp"
 #include "hub/sink.hpp"
 
+#include <chrono>
 #include <map>
 #include <string>
 #include <vector>
@@ -32,6 +33,10 @@ struct segment_summary {
     std::int64_t step_ms = 1;
     std::vector<std::string> groups = {}; // Their labels, in the order of their first events.
     std::vector<row> rows = {};
+    std::vector<journal_loss> losses = {}; // Of the sources.
+    std::chrono::steady_clock::time_point read_began_at =
+        {}; // Identifies the read that scanned it.
+    std::chrono::steady_clock::time_point scanned_at = {};
 
     void drop_rows() noexcept;
     [[nodiscard]] std::size_t memory() const noexcept;

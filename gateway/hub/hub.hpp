@@ -21,6 +21,7 @@ class feed_owner {
 public:
     virtual ~feed_owner() = default;
     virtual void notify_all() noexcept = 0;
+    virtual void expire_read_ahead(std::chrono::steady_clock::time_point now) noexcept = 0;
     virtual void close() = 0;
 };
 

@@ -4,8 +4,10 @@
 
 #include "store/event.hpp"
 
+#include <limits>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace streamld {
 
@@ -16,10 +18,20 @@ struct journal_source {
 
 using journal_sources = std::map<std::string, journal_source>; // By stream.
 
+/// An entry whose first events had already been trimmed.
+struct journal_loss {
+    std::int64_t position = 0;
+    std::string stream;
+    store::offset_t after = 0;
+    std::int64_t next_event_ms = std::numeric_limits<std::int64_t>::max(); // Within the entry.
+};
+
 struct journal_coverage {
-    journal_sources sources;
-    std::size_t events = 0;  // As many were read.
-    bool has_losses = false; // Some events of the sources had already been removed.
+    journal_sources sources = {};
+    std::vector<journal_loss> losses = {};
+    std::size_t events = 0;    // As many were read.
+    bool is_outdated = false;  // Whole entries were removed during the read.
+    bool is_continued = false; // The next part has already been read with this one.
 };
 
 } // namespace streamld

@@ -196,6 +196,8 @@ bucket_range range_of(const opened_read& opened, const access& rights) {
         range.granted = patterns_of(granted_streams(rights.allowed(), request));
         range.from = {start.from.place.entry, start.from.place.sequence};
         range.to = {start.head.entry, start.head.sequence};
+        range.began = start.from.began;
+        range.since = start.from.since;
     } else {
         range.epoch = opened.stream.bounds.epoch;
         range.from = {opened.stream.after, 0};

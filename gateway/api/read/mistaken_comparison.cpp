@@ -23,21 +23,22 @@ bool is_comparison(std::string_view pointer, payload_matcher& payload) {
     return false;
 }
 
-boost::asio::awaitable<store::event_page>
+boost::asio::awaitable<journal_slice::piece>
 read_newest_in_stream(shard_services& shard, const std::string& stream) {
     const auto deadline = read_deadline(shard.hub.limits());
     const read_queue::slot engine = co_await shard.hub.queue.take_slot(deadline);
     const auto info = co_await engine->info(stream, deadline);
-    if (!info) co_return store::event_page{};
+    if (!info) co_return journal_slice::piece{};
     const store::read_request newest{
         .stream = stream,
         .after = std::max<offset_t>(info->bounds.head - 1, 0),
         .events_max = 1,
         .includes_kept = true};
-    co_return co_await engine->read(newest, deadline);
+    store::event_page page = co_await engine->read(newest, deadline);
+    co_return journal_slice::piece::of({}, std::move(page));
 }
 
-boost::asio::awaitable<store::event_page>
+boost::asio::awaitable<journal_slice::piece>
 read_newest_in_pattern(shard_services& shard, const access& rights, const name_pattern& names) {
     const read_queue::slot engine = co_await shard.hub.queue.take_slot();
     const hub_limits limits = shard.hub.queue.limits_for(engine);
@@ -56,8 +57,8 @@ read_newest_in_pattern(shard_services& shard, const access& rights, const name_p
         co_await locate_last(*engine, limits, wanted, unfiltered, one_event);
     wanted.from.place = start.place;
     journal_slice slice = co_await read_slice(*engine, limits, wanted);
-    if (slice.pieces.empty()) co_return store::event_page{};
-    co_return std::move(slice.pieces.front().page);
+    if (slice.pieces.empty()) co_return journal_slice::piece{};
+    co_return std::move(slice.pieces.front());
 }
 
 } // namespace
@@ -70,7 +71,7 @@ boost::asio::awaitable<void>
 reject_comparisons(shard_services& shard, const access& rights, const subscribe_request& request) {
     auto reading = request.pattern ? read_newest_in_pattern(shard, rights, request.pattern->names)
                                    : read_newest_in_stream(shard, request.stream);
-    const store::event_page newest = co_await std::move(reading);
+    const journal_slice::piece newest = co_await std::move(reading);
     if (newest.events.empty()) co_return;
     payload_matcher payload(newest.events.back());
     for (const payload_condition& condition : request.view.conditions)

@@ -1,6 +1,7 @@
 #include "hub/pattern/conflated_slice.hpp"
 
 #include "hub/pattern/past_heads.hpp"
+#include "hub/pattern/slice_events.hpp"
 
 #include <algorithm>
 #include <map>
@@ -39,7 +40,7 @@ public:
             wanted_.from.place = slice.scanned;
             if (slice.scanned.entry >= std::min(wanted_.through, slice.head)) break;
         }
-        co_await read_pieces(log_, limits_, std::move(entries_), std::move(reads_), slice);
+        co_await read_selected_pieces(log_, limits_, std::move(entries_), std::move(reads_), slice);
         co_return slice;
     }
 

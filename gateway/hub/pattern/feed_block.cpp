@@ -32,7 +32,7 @@ store::omissions losses_of(const journal_position& from, const journal_slice::pi
     const auto table_kind = from.allows_lost_rows ? partial_table : table;
     const auto verdict = piece.judge(from.place.table_stream ? table_kind : log);
     // The trimmed events are older than the first one that is left.
-    const auto& left = piece.page.events;
+    const auto& left = piece.events;
     if (!verdict.has_gap() || (!left.empty() && is_before_start(from, piece.entry, left.front())))
         return {};
     return verdict.omitted;
@@ -45,7 +45,8 @@ read_signal signal_of(item_kind kind, const journal_slice::piece& piece) {
     if (kind == item_kind::ended)
         return {
             signal_kind::ended, entry.stream, entry.through, {.is_abandoned = entry.is_abandoned}};
-    read_signal gap = stream_gap(entry.stream, store::verdict::trimmed, piece.page.bounds);
+    const store::stream_bounds bounds = piece.page ? piece.page->bounds : store::stream_bounds();
+    read_signal gap = stream_gap(entry.stream, store::verdict::trimmed, bounds);
     gap.cursor = entry.position;
     if (kind == item_kind::deleted) {
         gap.reason = store::verdict::foreign;
@@ -78,8 +79,8 @@ void feed_block::add(
     // These are set only for a matching event, because most feeds with a filter get none.
     std::optional<block_builder> builder;
     journal_position at;
-    for (std::size_t i = 0; i < piece.page.events.size(); ++i) {
-        const store::event_view& stored = piece.page.events[i];
+    for (std::size_t i = 0; i < piece.events.size(); ++i) {
+        const store::event_view& stored = piece.events[i];
         // A scan applies its period itself, because it also summarizes events for other periods.
         if (feed.format.how != framing::scanned && is_before_start(from, entry, stored)) continue;
         const auto event = filter.apply(feed.view, events, i);
@@ -118,9 +119,9 @@ void feed_block::add_signal(
     const feed_key& feed, journal_position at, item_kind kind, const journal_slice::piece& piece
 ) {
     if (at.place.table_stream)
-        at.place = {piece.entry.position, piece.page.bounds.floor(), piece.entry.stream};
+        at.place = {piece.entry.position, piece.page->bounds.floor(), piece.entry.stream};
     else if (kind == item_kind::trimmed)
-        at.place = place_behind(piece.entry, piece.page.bounds.horizon);
+        at.place = place_behind(piece.entry, piece.page->bounds.horizon);
     else
         at.place = {piece.entry.position};
     const framing how = feed.format.how;

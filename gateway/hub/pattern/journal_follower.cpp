@@ -2,6 +2,7 @@
 
 #include "base/job_log.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
+#include "hub/pattern/slice_events.hpp"
 
 namespace streamld {
 
@@ -15,8 +16,8 @@ constexpr std::size_t full_update_changes = 256;
 std::size_t estimate_memory(const journal_slice::piece& piece) {
     constexpr std::size_t overhead_bytes = 1024;
     std::size_t bytes = overhead_bytes;
-    for (const store::event_view& event : piece.page.events)
-        bytes += sizeof(event) + event.payload.size() + event.key.size();
+    for (const store::event_view& event : piece.events)
+        bytes += sizeof(event) + stored_bytes(event);
     return bytes;
 }
 
@@ -152,8 +153,7 @@ boost::asio::awaitable<void> journal_follower::read_round(journal_round& round) 
     std::vector<store::journal_entry> needed, unread;
     for (store::journal_entry& entry : entries)
         (demand.should_read(entry) ? needed : unread).push_back(std::move(entry));
-    auto reads = reads_for(needed, wanted.key, limits_);
-    co_await read_pieces(engine_, limits_, std::move(needed), std::move(reads), slice);
+    co_await read_pieces(engine_, limits_, std::move(needed), wanted.key, slice);
 
     round.to.place = slice.scanned;
     round.pieces = std::move(slice.pieces);

@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,15 +26,22 @@ namespace streamld {
 struct journal_slice {
     struct piece {
         store::journal_entry entry; // Its `after` is behind what the reader has of it.
-        store::event_page page;     // Read later than the entry: events may be gone by then.
-        bool is_table_load = false; // See filter_batch.
-        bool is_unread = false;     // The journal_follower has not read its events.
+        // Read later than the entry, so events may be gone. Other pieces of the stream can share
+        // it.
+        std::shared_ptr<const store::event_page> page = {}; // Null if nothing was read.
+        std::span<const store::event_view> events = {};     // Those of the entry.
+        bool is_table_load = false;                         // See filter_batch.
+        bool is_unread = false; // The journal_follower has not read its events.
+
+        /// A piece with all events of `read`.
+        [[nodiscard]] static piece of(store::journal_entry entry, store::event_page read);
 
         /// The verdict for a reader that needs the entry's events, or a table's rows after them.
         [[nodiscard]] store::read_verdict
         judge(store::reader_kind kind = store::reader_kind::log) const noexcept {
-            const auto latest_through = kind == store::reader_kind::log ? 0 : page.bounds.head;
-            return store::judge_read({kind, false, entry.after, latest_through}, page.bounds);
+            if (!page) return {};
+            const auto latest_through = kind == store::reader_kind::log ? 0 : page->bounds.head;
+            return store::judge_read({kind, false, entry.after, latest_through}, page->bounds);
         }
     };
 
@@ -47,8 +55,17 @@ struct journal_slice {
     bool is_outdated = false;
     // Events that read_entries() has received for read_pieces(); see store::journal_tail.
     std::map<std::int64_t, store::event_page> prefetched;
-    std::shared_ptr<const journal_coverage> coverage; // Set for slice_request::is_scan.
+    std::size_t reads = 0;     // The number of the pieces' pages.
+    bool is_continued = false; // It is a part of a longer slice, and not the last one.
+
+    [[nodiscard]] std::size_t mean_event_bytes() const noexcept;
+    [[nodiscard]] journal_coverage coverage() const;
 };
+
+/// What the event counts toward the size of a page.
+[[nodiscard]] inline std::size_t stored_bytes(const store::event_view& event) noexcept {
+    return event.payload.size() + event.key.size();
+}
 
 using stream_predicate = std::function<bool(std::string_view stream)>;
 
@@ -60,41 +77,28 @@ struct slice_request {
     std::int64_t through = store::offset_max; // The last entry to read.
     const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
     std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
-    bool prefetches = false; // Only for a reader that wants whole entries near the head.
-    bool is_scan = false;    // For framing::scanned.
-    unsigned halvings = 0;   // See batch_size.
+    bool prefetches = false;     // Only for a reader that wants whole entries near the head.
+    unsigned halvings = 0;       // See batch_size.
+    std::size_t event_bytes = 0; // The expected mean, or 0.
 };
+
+/// As many as will probably fit its bytes. If they do not, read_pieces() may have to read twice.
+[[nodiscard]] std::size_t
+events_per_page(const hub_limits& limits, const slice_request& wanted) noexcept;
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.
 [[nodiscard]] store::verdict
 judge_position(const journal_position& position, const std::string& epoch, std::int64_t head);
 
-/// About one page of `limits`; no pieces where the position cannot be served. Both references
-/// outlive the call. Throws store::error.
+/// About one page of `limits`; no pieces where the position cannot be served. `log` outlives
+/// the call. Throws store::error.
 boost::asio::awaitable<journal_slice>
-read_slice(store::engine& log, const hub_limits& limits, slice_request wanted);
+read_slice(store::engine& log, hub_limits limits, slice_request wanted);
 
 /// The first step of read_slice(): returns the wanted entries of one page of the journal, and fills
 /// in all of `slice` except its pieces.
 boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
     store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
-);
-
-/// Reads for the first entries that name events, as many as fill a page.
-[[nodiscard]] std::vector<store::read_request> reads_for(
-    const std::vector<store::journal_entry>& entries,
-    const std::string& key,
-    const hub_limits& limits
-);
-
-/// The last step: adds the pieces. `reads` belong to the first entries that name events. If they do
-/// not cover all events, the slice ends early.
-boost::asio::awaitable<void> read_pieces(
-    store::engine& log,
-    const hub_limits& limits,
-    std::vector<store::journal_entry> entries,
-    std::vector<store::read_request> reads,
-    journal_slice& slice
 );
 
 /// Limits the total time of a search that consists of many reads.

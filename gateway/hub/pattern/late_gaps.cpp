@@ -29,7 +29,7 @@ read_late_gaps(store::engine& log, const hub_limits& limits, slice_request wante
         auto streams = co_await log.named_streams(std::move(names), read_deadline(limits));
         for (store::stream_info& info : streams) {
             journal_slice::piece& piece = first_entries.at(info.stream);
-            piece.page.bounds = std::move(info.bounds);
+            piece = journal_slice::piece::of(std::move(piece.entry), {std::move(info.bounds)});
             if (piece.judge().has_gap()) gaps.push_back(signal_of(item_kind::trimmed, piece));
         }
     }

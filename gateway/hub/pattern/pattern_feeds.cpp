@@ -13,12 +13,11 @@ namespace {
 // More readers than this are woken through their list, which yields to other clients.
 constexpr std::size_t direct_wakeups_max = 512;
 
-/// `feed` must outlive the request.
 slice_request
 request_for(const feed_key& feed, journal_position from, const name_set_ptr& granted) {
     slice_request wanted{std::move(from), feed.pattern.prefix, feed.view.only_key()};
-    wanted.is_wanted = [&feed, granted](std::string_view stream) {
-        return feed.pattern.has(stream) && (!granted || granted->has(stream));
+    wanted.is_wanted = [pattern = feed.pattern, granted](std::string_view stream) {
+        return pattern.has(stream) && (!granted || granted->has(stream));
     };
     wanted.granted = patterns_of(granted);
     return wanted;
@@ -33,25 +32,38 @@ public:
         : from_(std::move(from)), slice_(std::move(slice)), rows_(limits.row_bytes_max) {
         for (const journal_slice::piece& piece : slice_.pieces) {
             const filter_batch::origin origin{rows_, piece.entry.stream, piece.is_table_load, {}};
-            events_.emplace_back(origin, piece.page.events);
+            events_.emplace_back(origin, piece.events);
         }
     }
 
     [[nodiscard]] feed_page page_for(const feed_ptr& feed) {
         auto& [block, readers] = blocks_[feed];
+        const bool is_scan = feed->key.format.how == framing::scanned;
         if (!block) {
+            feed->event_bytes = slice_.mean_event_bytes();
             block = std::make_shared<feed_block>();
             event_filter filter;
             for (std::size_t i = 0; i < events_.size(); ++i)
                 block->add(feed->key, from_, slice_.pieces[i], filter, events_[i]);
-            if (!slice_.coverage) block->finish();
+            if (!is_scan) block->finish();
         }
         const std::int64_t head =
             from_.place.table_stream || slice_.is_outdated ? store::offset_max : slice_.head;
         const bool reaches_head = slice_.scanned >= journal_place{head};
+        const auto coverage =
+            is_scan ? std::make_shared<journal_coverage>(slice_.coverage()) : nullptr;
         return {
-            slice_.verdict, slice_.scanned, reaches_head, block, head, slice_.coverage, ++readers};
+            slice_.verdict,
+            slice_.scanned,
+            reaches_head,
+            block,
+            head,
+            coverage,
+            ++readers,
+            is_shared};
     }
+
+    bool is_shared = false;
 
 private:
     journal_position from_;
@@ -216,8 +228,7 @@ void pattern_feeds::add_pieces(const std::vector<journal_slice::piece>& pieces) 
             const std::string& pattern = group->front()->key.pattern.text;
             if (piece.is_unread) hub_.rows.forget(pattern, piece.entry.stream);
             filter_batch events(
-                {.rows = hub_.rows, .stream = piece.entry.stream, .scope = pattern},
-                piece.page.events
+                {.rows = hub_.rows, .stream = piece.entry.stream, .scope = pattern}, piece.events
             );
             for (pattern_feed* const feed : *group)
                 if (feed->has_started || feed->timer) add(*feed, piece, events);
@@ -273,35 +284,47 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
         wanted.key.clear();
     wanted.through = through;
     wanted.halvings = halvings;
-    wanted.is_scan = feed->key.format.how == framing::scanned;
+    wanted.event_bytes = feed->event_bytes;
     const slice_key key{
-        pattern,
-        wanted.key,
-        position_text(wanted.from),
-        through,
-        wanted.granted,
-        wanted.is_scan,
-        halvings};
+        pattern, wanted.key, position_text(wanted.from), through, wanted.granted, halvings};
     // A running read would not do. The caller may have passed entries that were trimmed since it
     // began, and only a later read has the signal for them.
-    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted)));
+    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted), key));
     const slice_ptr slice = co_await std::move(reading);
     co_return slice->page_for(feed);
 }
 
 boost::asio::awaitable<pattern_feeds::slice_ptr>
-pattern_feeds::read_page(feed_ptr feed, slice_request wanted) {
+pattern_feeds::read_page(feed_ptr feed, slice_request wanted, slice_key key) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
     hub_limits remaining = hub_.queue.limits_for(engine);
-    // A scan never waits for its client, and only a few run at once, so their pages can be large.
-    constexpr std::size_t scan_pages = 8;
     for (std::size_t* const size : {&remaining.page_events_max, &remaining.page_bytes_max})
-        *size = wanted.is_scan ? *size * scan_pages : halved(*size, wanted.halvings);
+        *size = halved(*size, wanted.halvings);
     auto reading = feed->timer
                        ? read_conflated_slice(*engine, hub_.reads.latest(), remaining, wanted)
                        : read_slice(*engine, remaining, wanted);
     journal_slice slice = co_await std::move(reading);
-    co_return std::make_shared<shared_slice>(wanted.from, std::move(slice), hub_.limits());
+    auto shared = std::make_shared<shared_slice>(wanted.from, std::move(slice), hub_.limits());
+    shared->is_shared = slices_.waiters(key) > 1;
+    co_return shared;
+}
+
+boost::asio::awaitable<feed_page> pattern_feeds::read_ahead(
+    feed_ptr feed,
+    journal_position from,
+    std::int64_t through,
+    name_set_ptr granted,
+    slice_read_ahead::cursor& reader
+) {
+    // A page that is already in memory must not keep the shard from its other clients.
+    co_await boost::asio::post(loop(), boost::asio::use_awaitable);
+    slice_request wanted = request_for(feed->key, from, granted);
+    wanted.through = through;
+    wanted.event_bytes = feed->event_bytes;
+    std::optional<journal_slice> slice = co_await ahead_.read(reader, std::move(wanted));
+    if (!slice) co_return co_await catch_up(feed, from, store::offset_max, granted, false);
+    shared_slice page(std::move(from), std::move(*slice), hub_.limits());
+    co_return page.page_for(feed);
 }
 
 boost::asio::awaitable<feed_page>

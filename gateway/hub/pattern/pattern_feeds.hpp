@@ -6,6 +6,7 @@
 #include "hub/pattern/feed_block.hpp"
 #include "hub/pattern/grant_index.hpp"
 #include "hub/pattern/journal_follower.hpp"
+#include "hub/pattern/slice_read_ahead.hpp"
 #include "hub/read_notice.hpp"
 
 namespace streamld {
@@ -22,6 +23,7 @@ struct feed_page {
     std::int64_t gaps_through = store::offset_max;
     std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
     std::size_t readers = 1;                               // That have received this block so far.
+    bool is_shared = false;                                // Another reader has joined the read.
 };
 
 /// Its readers own it.
@@ -36,6 +38,7 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     subscriber_list restricted_subscribers;
     grant_index grants; // Of the restricted subscribers.
     event_filter filter;
+    std::size_t event_bytes = 0; // The mean in the last page of history.
     // These two are empty between two rounds of the follower.
     feed_block next_block;
     std::int64_t next_unread = 0;
@@ -92,6 +95,15 @@ public:
         unsigned halvings = 0
     );
 
+    /// The same for a fast reader that shares no reads.
+    boost::asio::awaitable<feed_page> read_ahead(
+        feed_ptr feed,
+        journal_position from,
+        std::int64_t through,
+        name_set_ptr granted,
+        slice_read_ahead::cursor& reader
+    );
+
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
     /// different permissions cannot share the page. Throws store::error.
     boost::asio::awaitable<feed_page>
@@ -103,6 +115,10 @@ public:
     [[nodiscard]] payload_demand& demand() noexcept { return follower_.demand; }
 
     void notify_all() noexcept override;
+
+    void expire_read_ahead(std::chrono::steady_clock::time_point now) noexcept override {
+        ahead_.expire(now);
+    }
 
     void close() override { follower_.remove_shard(shard_); }
 
@@ -119,7 +135,6 @@ private:
         std::string,
         std::int64_t,
         std::vector<std::string>,
-        bool,
         unsigned>;
     using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
 
@@ -136,7 +151,7 @@ private:
     static void publish_unread(pattern_feed& feed);
     void publish_block(pattern_feed& feed);
     boost::asio::awaitable<journal_position> await_round(feed_ptr feed);
-    boost::asio::awaitable<slice_ptr> read_page(feed_ptr feed, slice_request wanted);
+    boost::asio::awaitable<slice_ptr> read_page(feed_ptr feed, slice_request wanted, slice_key key);
 
     hub& hub_;
     journal_follower& follower_;
@@ -153,6 +168,7 @@ private:
     wakeup round_applied_{hub_.shard_turn()};
     single_flight<std::monostate, journal_position> heads_{hub_.shard_turn(), hub_.queue.jobs()};
     single_flight<slice_key, slice_ptr> slices_{hub_.shard_turn(), hub_.queue.jobs()};
+    slice_read_ahead ahead_{hub_};
 };
 
 } // namespace streamld

@@ -32,12 +32,12 @@ boost::asio::awaitable<last_events> find_last(
         const journal_slice slice = co_await read_slice(log, limits, wanted);
         if (slice.verdict != store::verdict::resolvable) break;
         for (const journal_slice::piece& piece : slice.pieces) {
-            found.searched_items += piece.page.events.size();
+            found.searched_items += piece.events.size();
             if (const auto lost = piece.judge().omitted; !lost.empty()) {
                 found.lost.add(lost);
                 matches_after_loss = 0;
             }
-            for (const store::event_view& event : piece.page.events) {
+            for (const store::event_view& event : piece.events) {
                 if (!view.matches(event)) continue;
                 if (++matches_after_loss == count) found.lost = {};
                 found.places.push_back({piece.entry.position, event.offset - 1});
@@ -45,6 +45,7 @@ boost::asio::awaitable<last_events> find_last(
             }
         }
         wanted.from.place = slice.scanned;
+        wanted.event_bytes = slice.mean_event_bytes();
     }
     co_return found;
 }

@@ -47,12 +47,14 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     skip_unmatched(); // The new grant applies only to later events.
     leave_feed();
     granted_ = std::move(granted);
+    slices_.reset();
     may_have_late_gaps_ |= !std::exchange(awaited_gaps_, {}).empty();
     join_feed();
     recheck_staleness();
 }
 
-void pattern_subscription::seek(range_place from, range_place /*stop*/) {
+void pattern_subscription::seek(range_place from, range_place stop) {
+    last_needed_ = stop.first;
     may_have_late_gaps_ |= from != range_position();
     position_.place = {from.first, from.second};
 }
@@ -114,19 +116,32 @@ void pattern_subscription::send_cached() {
     if (send_items(block, granted_ ? last_match_ : block->last(), true)) skip_to(block->last());
 }
 
+/// A scan never waits for its client. A connection must first show that it keeps up.
+boost::asio::awaitable<feed_page> pattern_subscription::read_page(slice_read_ahead::cursor& slices
+) {
+    pattern_feeds& feeds = *feed_->owner;
+    if (position_.place.table_stream) return feeds.load_table(feed_, position_, granted_);
+    const bool is_in_step = is_caught_up() && (round_ || needs_unread());
+    const unsigned halvings = begin_batch(is_in_step);
+    const bool is_fast = may_read_ahead_ && halvings == 0 && sink_.output().is_streamed;
+    if (!round_ && (is_fast || feed_->key.format.how == framing::scanned))
+        return feeds.read_ahead(feed_, position_, last_needed_, granted_, slices);
+    slices.reset();
+    const std::int64_t through = round_ ? round_->end() : store::offset_max;
+    return feeds.catch_up(feed_, position_, through, granted_, is_in_step, halvings);
+}
+
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
+    // They are kept only if this step delivers a whole page from them.
+    slice_read_ahead::cursor slices = std::exchange(slices_, nullptr);
     if (may_have_late_gaps_ && position_.place >= head_) co_return co_await check_late_gaps();
     may_join_feed_ = false;
-    pattern_feeds& feeds = *feed_->owner;
     const name_set_ptr granted = granted_;
-    const bool is_in_step = is_caught_up() && (round_ || needs_unread());
-    const std::int64_t through = round_ ? round_->end() : store::offset_max;
-    auto reading = position_.place.table_stream
-                       ? feeds.load_table(feed_, position_, granted)
-                       : feeds.catch_up(
-                             feed_, position_, through, granted, is_in_step, begin_batch(is_in_step)
-                         );
-    const feed_page page = co_await std::move(reading);
+    const auto slow_at = std::chrono::steady_clock::now() + hub_.limits().read_timeout / 32;
+    const feed_page page = co_await read_page(slices);
+    // If one page is slow, a long slice could time out.
+    const bool is_slow = !slices && std::chrono::steady_clock::now() > slow_at;
+    may_read_ahead_ = !is_slow && !page.is_shared && page.scanned < head_;
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
     // On Postgres, a deletion or trim hides entries before its own entry has a position. A range
@@ -138,6 +153,7 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
             page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max}, false
         )) {
         skip_to(page.scanned);
+        if (may_read_ahead_) slices_ = std::move(slices);
         may_join_feed_ = page.reaches_head && is_caught_up();
         if (!page.coverage) end_batch(page.block->memory(), page.readers);
     }

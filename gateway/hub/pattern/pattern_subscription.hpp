@@ -66,6 +66,7 @@ private:
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
     boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
+    boost::asio::awaitable<feed_page> read_page(slice_read_ahead::cursor& slices);
     void join_feed();
     void leave_feed();
     [[nodiscard]] std::vector<std::string> cached_streams() const;
@@ -90,6 +91,9 @@ private:
     // The journal omits removed events, and reports the loss in a later entry. The feed may have
     // cached that entry before the loss, so a reader joins the feed only at the store's head.
     bool may_join_feed_ = is_caught_up();
+    bool may_read_ahead_ = false;
+    std::int64_t last_needed_ = head_.entry; // Reading ahead ends at this entry.
+    slice_read_ahead::cursor slices_;
 };
 
 } // namespace streamld

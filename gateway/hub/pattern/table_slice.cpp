@@ -129,13 +129,13 @@ skip_harmless_floors(hub& owner, const std::string& key, journal_slice& slice) {
     std::vector<store::stream_info> tables;
     for (const journal_slice::piece& piece : slice.pieces)
         if (piece.judge(store::reader_kind::table).has_gap())
-            tables.push_back({piece.entry.stream, piece.page.bounds});
+            tables.push_back({piece.entry.stream, piece.page->bounds});
     if (tables.empty()) co_return;
     const read_queue::slot slot = co_await owner.queue.take_slot();
     const auto partial = co_await owner.losses.partial_tables(std::move(tables), key);
     for (journal_slice::piece& piece : slice.pieces)
         if (piece.entry.after == 0 && !partial.contains(piece.entry.stream))
-            piece.entry.after = piece.page.bounds.floor();
+            piece.entry.after = piece.page->bounds.floor();
 }
 
 } // namespace
@@ -178,14 +178,14 @@ boost::asio::awaitable<journal_slice> read_table_slice(hub& owner, slice_request
         if (page.bounds.epoch != info.bounds.epoch) break;
         const bool is_complete = page.scanned >= std::max(through, page.bounds.horizon);
         slice.scanned = {from.entry, is_complete ? store::offset_max : page.scanned, info.stream};
-        slice.pieces.push_back(
-            {{.position = from.entry,
-              .stream = info.stream,
-              .epoch = info.bounds.epoch,
-              .after = info.stream == from.table_stream ? from.sequence : 0},
-             std::move(page),
-             through == info.bounds.head}
-        );
+        slice.pieces.push_back(journal_slice::piece::of(
+            {.position = from.entry,
+             .stream = info.stream,
+             .epoch = info.bounds.epoch,
+             .after = info.stream == from.table_stream ? from.sequence : 0},
+            std::move(page)
+        ));
+        slice.pieces.back().is_table_load = through == info.bounds.head;
         if (!is_complete || timer.has_expired()) break;
     }
     if (!wanted.from.allows_lost_rows) co_await skip_harmless_floors(owner, wanted.key, slice);

@@ -27,8 +27,8 @@ struct feed_entry {
 };
 
 streamld::journal_slice::piece make_feed_piece(const feed_entry& entry, std::int64_t position) {
-    streamld::journal_slice::piece piece;
-    store::stream_bounds& bounds = piece.page.bounds;
+    store::event_page page;
+    store::stream_bounds& bounds = page.bounds;
     bounds = {.exists = true, .epoch = "aaaaaaaaaaaaaaaa", .head = 99, .kept_after = 0};
     offset_t sequence = entry.after;
     for (const char& event : entry.events) {
@@ -37,11 +37,12 @@ streamld::journal_slice::piece make_feed_piece(const feed_entry& entry, std::int
         if (event == '-' || event == 'c')
             bounds.horizon = sequence;
         else
-            piece.page.events.push_back({sequence, sequence, {&event, 1}, "k", "application/json"});
+            page.events.push_back({sequence, sequence, {&event, 1}, "k", "application/json"});
     }
     if (entry.horizon > 0) bounds.kept_after = bounds.horizon = entry.horizon;
-    piece.entry = {position, entry.kind, entry.stream, bounds.epoch, entry.after, sequence};
-    return piece;
+    store::journal_entry stored{
+        position, entry.kind, entry.stream, bounds.epoch, entry.after, sequence};
+    return streamld::journal_slice::piece::of(std::move(stored), std::move(page));
 }
 
 /// Also checks that the message is of the item's kind.
@@ -100,9 +101,7 @@ struct feed_reader {
             for (const feed_entry& entry : row.entries) {
                 auto piece = make_feed_piece(entry, is_table_load ? position : ++position);
                 piece.is_table_load = is_table_load;
-                streamld::filter_batch batch(
-                    {rows, entry.stream, is_table_load}, piece.page.events
-                );
+                streamld::filter_batch batch({rows, entry.stream, is_table_load}, piece.events);
                 block.add(feed, from, piece, filter, batch);
             }
             BOOST_TEST(describe_block(block) == row.items);

@@ -1,0 +1,40 @@
+#pragma once
+// Serves the fast readers of patterns from long slices, one page at a time, and reads each next
+// slice meanwhile. The slices of one shard share an allowance of bytes, count in the memory budget
+// and expire soon, so a reader that stalls is left with its own page. Single thread.
+//
+// A reader must never get a slice that is older than its previous read: it may have passed trimmed
+// entries, and only a later read has the signal for them. Readers therefore share no long slices.
+
+#include "hub/hub.hpp"
+#include "hub/pattern/journal_slice.hpp"
+
+#include <list>
+#include <memory>
+#include <optional>
+
+namespace streamld {
+
+class slice_read_ahead {
+    struct fetch;
+
+public:
+    /// Owns one reader's slices. Reset it before any other read, and when the grant changes.
+    using cursor = std::shared_ptr<fetch>;
+
+    explicit slice_read_ahead(hub& owner) noexcept : hub_(owner) {}
+
+    /// Returns the next page, or nothing if there is no room. Throws store::error.
+    boost::asio::awaitable<std::optional<journal_slice>> read(cursor& reader, slice_request wanted);
+
+    void expire(std::chrono::steady_clock::time_point now) noexcept;
+
+private:
+    [[nodiscard]] cursor start(slice_request wanted, std::size_t pages);
+    boost::asio::awaitable<void> run(cursor job, slice_request wanted, std::size_t pages);
+
+    hub& hub_;
+    std::list<std::weak_ptr<fetch>> fetches_;
+};
+
+} // namespace streamld
