@@ -1,12 +1,15 @@
-// ./dev bench charts: a week's buckets beside Prometheus, and a month's chart for a crowd behind nginx.
-// docs/development/benchmarks.md has the method.
+// ./dev bench charts, in two parts:
+//   stream  a week's buckets beside Prometheus, and a month's chart for a crowd behind nginx (docs/development/benchmarks.md)
+//   fleet   the history of many devices, read as a pattern (README.md)
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { Gateway } from "../support/gateway.mjs";
 import { call, publish, publishBatch } from "../support/http.mjs";
+import { psqlOk } from "../support/postgres.mjs";
 import { run } from "../support/process.mjs";
 import { shippedNginx, startServer } from "../support/proxies.mjs";
+import { publishMany } from "../support/publish_many.mjs";
 import { generator } from "../support/random.mjs";
 import { withSse } from "../support/sse.mjs";
 import { until } from "../support/wait.mjs";
@@ -45,27 +48,32 @@ async function restart(gateway) {
   await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
 }
 
+/** The URL of a resource of a stream or pattern, to which parameters can be appended. */
+function urlOf(server, source, resource) {
+  if (!source.includes("*")) return `${server.base}/streams/${source}/${resource}?`;
+  return `${server.base}/events${resource === "events" ? "" : `/${resource}`}?match=${source}&`;
+}
+
 /** Requests buckets as the chart element does, and checks that they have every sample. */
-async function loadChart(server, stream, sinceSeconds, steps) {
-  const query = `field=/load&time=/t&since=${iso(sinceSeconds)}&until=${iso(endSeconds)}&steps=${steps}&limit=50`;
-  const response = await fetch(`${server.base}/streams/${stream}/buckets?${query}`);
+async function loadChart(server, source, sinceSeconds, resolution, samples = endSeconds - sinceSeconds) {
+  const query = `field=/load&time=/t&since=${iso(sinceSeconds)}&until=${iso(endSeconds)}&${resolution}&limit=50`;
+  const response = await fetch(urlOf(server, source, "buckets") + query);
   assert.equal(response.status, 200);
   const [{ buckets }] = (await response.json()).series;
   assert.equal(
     buckets.reduce((sum, { count }) => sum + count, 0),
-    endSeconds - sinceSeconds,
+    samples,
   );
 }
 
-async function download(gateway, stream) {
-  const { code } = await run("curl", ["-fsSo", "/dev/null", "-H", "Accept: application/x-ndjson", `${gateway.base}/streams/${stream}/events`]);
+async function download(gateway, source) {
+  const { code } = await run("curl", ["-fsSo", "/dev/null", "-H", "Accept: application/x-ndjson", urlOf(gateway, source, "events")]);
   assert.equal(code, 0);
 }
 
-/** Returns a function that reads the minimum, maximum and mean for the same buckets. */
-async function startPrometheus(owner, days) {
+/** Loads lines of OpenMetrics. Returns a function that reads the minimum, maximum and mean of each bucket. */
+async function startPrometheus(owner, lines) {
   const prometheus = await startServer(owner, {}, async (server) => {
-    const lines = [...batchesOf(days)].flat().map(({ t, load }) => `load ${load} ${t}\n`);
     const samples = server.write("samples", `${lines.join("")}# EOF\n`);
     const storage = `${server.folder}/tsdb`;
     const created = await run("promtool", ["tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=500h", samples, storage]);
@@ -74,11 +82,13 @@ async function startPrometheus(owner, days) {
     return server.run("prometheus", `--config.file=${server.write("prometheus.yml", "")}`, `--storage.tsdb.path=${storage}`, address);
   });
   await until(async () => (await call(prometheus, "GET", "/-/ready")).status === 200, "a ready Prometheus");
-  const range = `start=${endSeconds - days * daySeconds}&end=${endSeconds}&step=1800`;
-  return async () => {
+  return async (sinceSeconds, step, { combinesSeries = false } = {}) => {
+    const range = `start=${Math.ceil(sinceSeconds / step) * step}&end=${endSeconds}&step=${step}`;
     for (const statistic of ["min", "max", "avg"]) {
-      const { json } = await call(prometheus, "GET", `/api/v1/query_range?query=${statistic}_over_time(load[30m])&${range}`);
-      assert.ok(json.data.result[0].values.length >= days * 48);
+      const perSeries = `${statistic}_over_time(load[${step}s])`;
+      const query = combinesSeries ? `${statistic}(${perSeries})` : perSeries;
+      const { json } = await call(prometheus, "GET", `/api/v1/query_range?query=${query}&${range}`);
+      assert.ok(json.data.result[0].values.length >= Math.floor((endSeconds - sinceSeconds) / step));
     }
   };
 }
@@ -86,10 +96,10 @@ async function startPrometheus(owner, days) {
 async function compareWithPrometheus(gateway, askPrometheus, days) {
   const since = endSeconds - days * daySeconds;
   await restart(gateway);
-  const first = await milliseconds(() => loadChart(gateway, "week", since, 1000));
+  const first = await milliseconds(() => loadChart(gateway, "week", since, "steps=1000"));
   await publish(gateway, "week", { t: endSeconds, load: 1 });
-  const again = await milliseconds(() => loadChart(gateway, "week", since + 77, 1000));
-  const prometheus = await milliseconds(askPrometheus);
+  const again = await milliseconds(() => loadChart(gateway, "week", since + 77, "steps=1000"));
+  const prometheus = await milliseconds(() => askPrometheus(since, 1800));
   return {
     "First read of a week, ms": first,
     "A later read, ms": again,
@@ -121,7 +131,7 @@ async function serveCrowd(gateway, proxy, serverSeconds, { days, viewers, second
     await work();
     return (await cpuSeconds()) - before;
   }
-  const firstScan = await cpuSecondsOf(() => loadChart(proxy, "month", since, 1200));
+  const firstScan = await cpuSecondsOf(() => loadChart(proxy, "month", since, "steps=1200"));
   const waits = [];
   async function view(viewer) {
     const arrival = (viewer * seconds) / viewers;
@@ -129,7 +139,7 @@ async function serveCrowd(gateway, proxy, serverSeconds, { days, viewers, second
     const steps = screenWidths[viewer % screenWidths.length];
     const load = async () => {
       assert.equal((await call(proxy, "GET", "/streams/month/events?last=100&limit=100", { fresh: true })).status, 200);
-      await loadChart(proxy, "month", since + Math.floor(arrival), steps);
+      await loadChart(proxy, "month", since + Math.floor(arrival), `steps=${steps}`);
     };
     waits.push(await milliseconds(load));
   }
@@ -168,15 +178,93 @@ function cellOf(results, name) {
   return `${middle} (${low}–${high})`;
 }
 
-/** Returns a table in Markdown. It throws if a viewer gets no chart, or a wrong one. */
-export function measureCharts(rounds, isQuick) {
+function tableOf(title, sqlite, postgres) {
+  const rows = Object.keys(sqlite[0]).map((name) => `| ${name} | ${cellOf(sqlite, name)} | ${cellOf(postgres, name)} |`);
+  return [`| ${title} | SQLite | Postgres |`, "|---|--:|--:|", ...rows].join("\n");
+}
+
+function measureStream(rounds, isQuick) {
   const crowd = isQuick ? { days: 1, viewers: 50, seconds: 2 } : { days: 30, viewers: 1000, seconds: 60 };
   const plan = { rounds, weekDays: isQuick ? 1 : 7, crowd };
   return withCleanup(async (owner) => {
-    const askPrometheus = await startPrometheus(owner, plan.weekDays);
+    const lines = [...batchesOf(plan.weekDays)].flat().map(({ t, load }) => `load ${load} ${t}\n`);
+    const askPrometheus = await startPrometheus(owner, lines);
     const sqlite = await measureEngine(undefined, () => 0, askPrometheus, plan);
     const postgres = await withPostgres((url, { cpuSeconds }) => measureEngine(url, cpuSeconds, askPrometheus, plan));
-    const rows = Object.keys(sqlite[0]).map((name) => `| ${name} | ${cellOf(sqlite, name)} | ${cellOf(postgres, name)} |`);
-    return ["| Measurement | SQLite | Postgres |", "|---|--:|--:|", ...rows].join("\n");
+    return tableOf("Measurement", sqlite, postgres);
   });
+}
+
+/** One sample per device every ten seconds, in order of time. */
+function fleetSamples(devices, count) {
+  const { between } = generator();
+  const since = endSeconds - (10 * count) / devices;
+  return Array.from({ length: count }, (_, i) => ({
+    t: since + 10 * Math.floor(i / devices),
+    host: `web-${i % devices}`,
+    load: between(0, 9999) / 100,
+  }));
+}
+
+async function publishFleet(gateway, devices, samples) {
+  for (let i = 0; i < samples.length; i += 5000) await publishBatch(gateway, "together", samples.slice(i, i + 5000));
+  // A request has one event per stream, so each event gets its own journal entry, as a single publish does.
+  for (let i = 0; i < samples.length; i += devices) {
+    const events = samples.slice(i, i + devices).map((payload) => ({ streamId: `device.${payload.host}`, payload }));
+    assert.equal((await publishMany(gateway, events)).status, 201);
+  }
+}
+
+async function readFleet(gateway, askPrometheus, samples) {
+  const since = samples[0].t;
+  const timeChart = (source) => milliseconds(() => loadChart(gateway, source, since, "step=5m", samples.length));
+  await restart(gateway);
+  const first = await timeChart("device.*");
+  const again = await timeChart("device.*");
+  const oneStream = await timeChart("together");
+  const prometheus = await milliseconds(() => askPrometheus(since, 300, { combinesSeries: true }));
+  return {
+    "First read of the pattern, ms": first,
+    "A later read, ms": again,
+    "The same events in one stream, ms": oneStream,
+    "Prometheus, ms": prometheus,
+    "First read / one stream": first / oneStream,
+    "First read / Prometheus": first / prometheus,
+    "The pattern as NDJSON, ms": await milliseconds(() => download(gateway, "device.*")),
+  };
+}
+
+function measureFleetOnEngine(store, askPrometheus, { rounds, devices, samples }) {
+  return withCleanup(async (owner) => {
+    const gateway = await new Gateway({ store }).start();
+    owner.after(() => gateway.discard());
+    await publishFleet(gateway, devices, samples);
+    if (store) await psqlOk(store, "VACUUM ANALYZE");
+    else await pause(15_000); // On SQLite, the gateway merges staged events after 10 seconds.
+    const results = [];
+    for (let round = 0; round < rounds; round += 1) results.push(await readFleet(gateway, askPrometheus, samples));
+    return results;
+  });
+}
+
+function measureFleet(devices, rounds, isQuick) {
+  const plan = { rounds, devices, samples: fleetSamples(devices, isQuick ? 6000 : 200_000) };
+  return withCleanup(async (owner) => {
+    const lines = plan.samples.map(({ t, host, load }) => `load{host="${host}"} ${load} ${t}\n`);
+    const askPrometheus = await startPrometheus(owner, lines);
+    const sqlite = await measureFleetOnEngine(undefined, askPrometheus, plan);
+    const postgres = await withPostgres((url) => measureFleetOnEngine(url, askPrometheus, plan));
+    return tableOf(`${devices.toLocaleString("en-US")} devices`, sqlite, postgres);
+  });
+}
+
+/** Returns the tables of the named parts, or of all, in Markdown. It throws if a viewer gets no chart, or a wrong one. */
+export async function measureCharts(names, rounds, isQuick) {
+  const parts = ["stream", "fleet"];
+  if (names.some((name) => !parts.includes(name))) throw new Error(`no such part; there are: ${parts.join(" ")}`);
+  const chosen = names.length > 0 ? names : parts;
+  const tables = [];
+  if (chosen.includes("stream")) tables.push(await measureStream(rounds, isQuick));
+  if (chosen.includes("fleet")) for (const devices of [40, 2000]) tables.push(await measureFleet(devices, rounds, isQuick));
+  return tables.join("\n\n");
 }

@@ -30,7 +30,7 @@ if (given.help) {
   console.log(`usage: ./dev bench [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick]
                    [--cores one|all] [WORKLOAD...|headline]
        ./dev bench [--quick] growth [readers|payload|streams|log...]
-       ./dev bench [--rounds N] [--quick] charts
+       ./dev bench [--rounds N] [--quick] charts [stream|fleet]
        ./dev bench production [--against BINARY] [--quick] [--seconds N] [retention|restart|rate...]
        ./dev bench production paired --against BINARY [--quick] [--seconds N]
        ./dev bench --list
@@ -138,7 +138,7 @@ if (names[0] === "growth") {
 process.env.STREAMLD_BIN ??= resolve("build/release/streamld"); // The tests' helpers read it when they are imported.
 if (names[0] === "charts") {
   const { measureCharts } = await import("./charts.mjs");
-  console.log(await measureCharts(rounds, given.quick));
+  console.log(await measureCharts(names.slice(1), rounds, given.quick));
   process.exit(0);
 }
 if (names[0] === "production") {

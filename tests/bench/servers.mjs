@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeCertificate } from "../support/certificate.mjs";
@@ -51,14 +51,14 @@ function familyOf(pid) {
   return [pid, ...children.map(Number)];
 }
 
-async function start(name, command, { isFree = false, signal = "SIGTERM" } = {}) {
+async function start(name, command, { isFree = false, signal = "SIGTERM", preload } = {}) {
   await mkdir(outputs, { recursive: true });
   const dir = await mkdtemp(join(outputs, `${name}-`));
   const port = await freePort();
   const asked = await command(dir, port);
   const words = isFree ? asked : pinned(asked);
   const log = [];
-  const surroundings = { ...env, PATH: `${env.PATH}:/usr/sbin`, LC_ALL: "C", DO_NOT_TRACK: "1" };
+  const surroundings = { ...env, PATH: `${env.PATH}:/usr/sbin`, LC_ALL: "C", DO_NOT_TRACK: "1", ...(preload && { LD_PRELOAD: preload }) };
   const child = spawn(words[0], words.slice(1), { stdio: ["ignore", "ignore", "pipe"], env: surroundings });
   child.stderr.on("data", (bytes) => log.length < 50 && log.push(String(bytes)));
   running.set(child, dir);
@@ -73,6 +73,8 @@ async function start(name, command, { isFree = false, signal = "SIGTERM" } = {})
   };
   try {
     await accepts(port, child);
+    // A program also starts if the library is missing, or if it is linked statically.
+    if (preload && !readFileSync(`/proc/${child.pid}/maps`, "utf8").includes(basename(preload))) throw new Error(`${name} did not load ${preload}`);
   } catch (error) {
     await stop();
     throw new Error(`${error.message}\n${log.join("")}`);
@@ -89,6 +91,9 @@ export async function withServer(server, use) {
     await started.stop();
   }
 }
+
+/** streamld or Redis on a disk whose sync takes 2 ms more. */
+export const withSlowSync = (server) => ({ ...server, start: () => server.start({ preload: join(dirname(load), "libslow_sync.so") }) });
 
 let tlsFiles;
 
@@ -111,7 +116,7 @@ async function securityFlags(dir, { hasTls, hasTokens }) {
 /** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls; hasTokens. */
 export const streamld = (options = {}) => ({
   name: options.name ?? "streamld",
-  start: () =>
+  start: ({ preload } = {}) =>
     start(
       "streamld",
       async (dir, port) => [
@@ -126,7 +131,7 @@ export const streamld = (options = {}) => ({
         ...(await securityFlags(dir, options)),
         ...(isPinned() && !options.isFree ? ["--shards", "1"] : []),
       ],
-      { isFree: options.isFree, signal: "SIGKILL" }, // Nobody needs its drain or its store.
+      { isFree: options.isFree, signal: "SIGKILL", preload }, // Nobody needs its drain or its store.
     ),
 });
 
@@ -239,27 +244,31 @@ export const sendfile = nginx("nginx sendfile", (dir) => ({
 const redisStart = (name, protocol, ...durability) => ({
   name,
   protocol,
-  start: () =>
-    start("redis", (dir, port) => [
-      "redis-server",
-      "--port",
-      String(port),
-      "--bind",
-      "127.0.0.1",
-      "--protected-mode",
-      "no",
-      "--dir",
-      dir,
-      "--save",
-      "",
-      "--maxclients",
-      "15000",
-      "--loglevel",
-      "warning",
-      "--client-output-buffer-limit",
-      "pubsub 0 0 0",
-      ...durability,
-    ]),
+  start: ({ preload } = {}) =>
+    start(
+      "redis",
+      (dir, port) => [
+        "redis-server",
+        "--port",
+        String(port),
+        "--bind",
+        "127.0.0.1",
+        "--protected-mode",
+        "no",
+        "--dir",
+        dir,
+        "--save",
+        "",
+        "--maxclients",
+        "15000",
+        "--loglevel",
+        "warning",
+        "--client-output-buffer-limit",
+        "pubsub 0 0 0",
+        ...durability,
+      ],
+      { preload },
+    ),
 });
 
 export const redis = redisStart("redis", "redis");

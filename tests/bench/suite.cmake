@@ -8,6 +8,11 @@ target_link_libraries(
                          $<$<BOOL:${LIBURING}>:${LIBURING}>
 )
 
+# The slow disk of the workload publish-slow-sync.
+add_library(slow_sync MODULE EXCLUDE_FROM_ALL "${CMAKE_CURRENT_LIST_DIR}/preloaded/slow_sync.cpp")
+target_link_libraries(slow_sync PRIVATE streamld_options)
+add_dependencies(streamld_bench slow_sync)
+
 # The instruction counter. Its recorded counts are valid only for the default release build.
 include(CheckIncludeFileCXX)
 check_include_file_cxx(valgrind/callgrind.h STREAMLD_HAS_CALLGRIND)

@@ -2,7 +2,7 @@
 
 import { noWorse } from "../goals.mjs";
 import { runLimit, runLoad } from "../machine.mjs";
-import { bareAppend, jetstream, nchan, redisAlways, streamld } from "../servers.mjs";
+import { bareAppend, jetstream, nchan, redisAlways, streamld, withSlowSync } from "../servers.mjs";
 import { about, inFolder, occasional, on, percentiles, stagingWarmup } from "./contender.mjs";
 
 export const entries = (report, wait) => [
@@ -54,12 +54,25 @@ const keyed = {
   contenders: (gateways) => gateways.map((gateway) => on(streamld(gateway), async (...run) => (await scattered(...run)).map(withDiskBytes))),
 };
 
+/** Both programs get the same warm-up, and the table shows the ratio to Redis. */
+const besideRedis = (name, conditions, shape, adapt = (server) => server) => ({
+  name,
+  title: `durable publish, 64 connections over ${conditions}`,
+  unit: "events/s",
+  limit: redisAlways.name,
+  goals: [noWorse],
+  contenders: (gateways) =>
+    [...gateways.map(streamld), redisAlways].map((server) => peer(adapt(server), { connections: 64, ...stagingWarmup, ...shape })),
+});
+
 const relativeToRedis = (atLeast) => ({ headline: { atLeast, of: redisAlways.name }, goals: [noWorse] });
 
 export const publishWorks = [
   publish("publish-64", { connections: 64 }, relativeToRedis(1)),
   publish("publish-streams-64", { connections: 64, streams: 64 }, relativeToRedis(0.7)),
   publish("publish-streams-1000", { connections: 64, streams: 1000 }, relativeToRedis(0.7)),
+  besideRedis("publish-streams-100000", "100,000 streams", { streams: 100_000, "warmup-events": 200_000 }),
+  besideRedis("publish-slow-sync", "1000 streams, 2 ms more per sync", { streams: 1000 }, withSlowSync),
   publish("publish-1", { connections: 1 }, relativeToRedis(1)),
   publish("publish-1000", { connections: 1000, streams: 100 }, { goals: [{ atLeast: 0.7, of: bareAppend.name }] }),
   keyed,
