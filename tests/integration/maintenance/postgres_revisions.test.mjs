@@ -16,6 +16,7 @@ import { setRule } from "../../support/retention.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { command } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
+import { assertDenseChart } from "../reading/fleet.mjs";
 
 const sources = new URL("../../../store/postgres/sql/", import.meta.url);
 const read = (folder, name) => readFileSync(new URL(name, folder), "utf8");
@@ -94,6 +95,7 @@ test("a gateway that cannot update the store warns, and works before and after t
   }
 
   await assertWorks("new.before");
+  await assertDenseChart(gateway);
   await command(["migrate", url]);
   await assertWorks("new.after");
 

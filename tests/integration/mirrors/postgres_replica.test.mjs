@@ -17,6 +17,7 @@ import { capturedTable } from "../../support/staleness.mjs";
 import { firstItem, liveTransports, transports } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
+import { assertDenseChart } from "../reading/fleet.mjs";
 
 const json = { accept: "application/json", "content-type": "application/json" };
 const common = ["--shards", "1", "--durable-streams", "/ds"];
@@ -288,6 +289,9 @@ describe("a read replica", () => {
     });
     await until(() => /conflict with recovery/.test(standby.log), "the conflict");
   });
+
+  // Its writes can cause conflicts with recovery, so it follows the tests that search the standby's log.
+  test("serves the chart of a dense pattern", () => assertDenseChart(writer, replica));
 
   test("is suggested to a gateway that starts on a standby without the flag", async (t) => {
     const gateway = await startGateway(t, { store: standby.url(), args: common });

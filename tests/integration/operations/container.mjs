@@ -9,13 +9,20 @@ import { until } from "../../support/wait.mjs";
 export const mebibyte = 2 ** 20;
 export const limit = 256 * mebibyte;
 
-/** With "max" as `bytes`, there is no limit. */
-export function startWithLimit(t, bytes, ...args) {
+/** Options for startGateway(). */
+export function underLimit(bytes) {
   const files = "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes";
-  return startGateway(t, {
-    args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
+  return {
     before: ["unshare", "--mount", "--propagation", "private"],
     shell: `mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo ${bytes} | tee ${files} >/dev/null || exit 1;`,
+  };
+}
+
+/** With "max" as `bytes`, there is no limit. */
+export function startWithLimit(t, bytes, ...args) {
+  return startGateway(t, {
+    args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
+    ...underLimit(bytes),
   });
 }
 

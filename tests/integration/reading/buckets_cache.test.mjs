@@ -7,10 +7,12 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { startHoldingGateway } from "../../support/held_read.mjs";
-import { at, call, publish, publishBatch } from "../../support/http.mjs";
+import { at, call, publish, publishBatch, readAll } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
+import { streamNames } from "../../support/publish_many.mjs";
 import { until } from "../../support/wait.mjs";
+import { publishRounds, trim } from "./fleet.mjs";
 
 const total = 4000;
 // Large events make short segments, of about 300 events.
@@ -66,6 +68,55 @@ describe("the summaries of buckets", () => {
       assert.ok(cost < 2 * total + viewers * edges, `${cost} events`);
     });
   }
+
+  test("a later viewer of trimmed streams scans little, and gets the result and notice of a full scan", async (t) => {
+    const gateway = await startGateway(t);
+    const streams = streamNames("m", 20);
+    await publishRounds(gateway, streams, 50, (_, round) => Array(4).fill({ key: `${round}`, payload: { v: 1, pad } }));
+    const times = new Map();
+    for (const stream of streams)
+      times.set(
+        stream,
+        (await readAll(gateway, stream)).map(({ createdAtMs }) => createdAtMs),
+      );
+    const horizons = new Map();
+    let scans = 0;
+
+    /** The horizons differ, so that each segment has one. Some are inside a journal entry, and some at its end. */
+    async function trimAll(first, keepsLatest) {
+      for (const [index, stream] of streams.entries()) {
+        horizons.set(stream, first + 7 * index);
+        await trim(gateway, stream, horizons.get(stream), keepsLatest);
+      }
+    }
+    async function view(query) {
+      const { json } = await call(gateway, "GET", `/events/buckets?match=m.*&step=1d&field=/v${query}`);
+      return { count: json.series[0].buckets.reduce((sum, { count }) => sum + count, 0), incomplete: json.incomplete };
+    }
+    async function assertViews(sinceMs) {
+      const query = sinceMs ? `&since=${new Date(sinceMs).toISOString()}` : "";
+      // A new field makes the gateway scan all events again.
+      const uncached = await view(`${query}&field=/absent${++scans}`);
+      const remaining = streams.flatMap((stream) => times.get(stream).slice(horizons.get(stream)));
+      assert.equal(uncached.count, remaining.filter((ms) => ms >= sinceMs).length);
+      assert.deepEqual(await view(query), uncached);
+      const cost = await costOf(gateway, async () => assert.deepEqual(await view(query), uncached));
+      assert.ok(cost < edges, `${cost} events`);
+      return uncached.incomplete;
+    }
+
+    assert.equal(await assertViews(0), undefined);
+    for (const [first, reason] of [
+      [1, "compacted"],
+      [1, "trimmed"],
+      [2, "trimmed"],
+    ]) {
+      await trimAll(first, reason === "compacted");
+      await assertViews(times.get("m.0")[150]);
+      assert.deepEqual(await assertViews(0), [reason]);
+      for (const index of [50, 150]) await assertViews(times.get("m.0")[index]);
+    }
+  });
 
   test("a period that exceeds the cache keeps its first part there", async (t) => {
     const gateway = await startGateway(t, { args: ["--cache-size", "1MiB"] });

@@ -8,11 +8,13 @@ import { test } from "node:test";
 import { as, operatorFile, tokenLines } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
+import { streamNames } from "../../support/publish_many.mjs";
 import { generator, seed } from "../../support/random.mjs";
 import { keepCopy } from "../../support/restore.mjs";
 import { scaled } from "../../support/scale.mjs";
 import { parameters } from "../../support/transports.mjs";
 import { until as waitUntil } from "../../support/wait.mjs";
+import { publishRounds } from "./fleet.mjs";
 
 const { between, chance } = generator();
 const pick = (...choices) => choices[between(0, choices.length - 1)];
@@ -192,6 +194,19 @@ class ChangingStore {
     this.events.push(...(await publishEvents(this.gateway, stream, events)));
   }
 
+  /** Each event has its own journal entry. Some events of m.b exceed the bytes of a page. The model lacks their commit times. */
+  async interleave(names, rounds) {
+    const heads = {};
+    for (const stream of names) heads[stream] = this.events.findLast((event) => event.stream === stream)?.sequence ?? 0;
+    await publishRounds(this.gateway, names, rounds, (stream) => {
+      const { key, payload, meanings } = randomEvent(stream);
+      this.#clockMs += 1000;
+      const t = this.#clockMs;
+      this.events.push({ stream, key, payload, sequence: ++heads[stream], meanings: { ...meanings, "/t": t } });
+      return { key, payload: { ...payload, t, pad: "x".repeat(stream === "m.b" && chance(0.1) ? 150_000 : 100) } };
+    });
+  }
+
   async trim(stream, query = "") {
     const { sequence } = this.events.filter((event) => event.stream === stream)[between(0, 60)];
     assert.equal((await call(this.other, "DELETE", at(stream, `/events?through=${sequence}${query}`))).status, 200);
@@ -272,3 +287,25 @@ for (const cacheSize of scaled(["16MiB", "1MiB"], ["1MiB"]))
     await store.publish("m.a", 400);
     for (let repeat = 0; repeat < 3; repeat += 1) await compareRepeatedReads(store, restorable);
   });
+
+test(`buckets of interleaved single events equal a plain computation, with STREAMLD_SEED=${seed}`, async (t) => {
+  const names = ["m.a", "m.b", ...streamNames("m", 28)];
+  const gateway = await startGateway(t, { args: ["--tokens", operatorFile(tokenLines(grants), t)] });
+  gateway.headers = as("owner");
+  const store = new ChangingStore(gateway, gateway);
+  const chart = { subject: ["/events/buckets?match=m.*&", "owner", names], filter: noFilter, field: ["/v"], by: [], time: "/t" };
+  const charts = [chart, { ...chart, filter: filters[0] }, { ...chart, subject: subjects[1], by: ["stream"] }];
+  const changes = [
+    () => store.interleave([...names, "other"], 150),
+    () => store.trim("m.7"),
+    () => store.trim("m.b"),
+    () => store.trim("m.a", "&keep-latest=true"),
+    () => store.delete("m.12"),
+    () => store.interleave(names, 10),
+  ];
+  for (const change of changes) {
+    await change();
+    for (const { subject, filter, ...query } of charts) await compareRead(gateway, store.events, subject, filter, query);
+    await compareRepeatedReads(store, charts);
+  }
+});

@@ -10,9 +10,10 @@ import { startGateway } from "../../support/gateway.mjs";
 import { assertSequences, at, call, publish, readAll } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { PostgresServer, withSql } from "../../support/postgres.mjs";
-import { publishMany } from "../../support/publish_many.mjs";
+import { publishMany, streamNames } from "../../support/publish_many.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { needsCommand } from "../../support/tools.mjs";
+import { publishRounds } from "./fleet.mjs";
 
 const pageReads = "^\\s*(WITH RECURSIVE page|SELECT.*read_pages)";
 const searches = "^SELECT.*newest_per_key";
@@ -52,6 +53,16 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.ok(rows.every(({ frame }) => frame.event.sequence > 2));
     const { calls } = await costOf(`${pageReads}|${searches}`);
     assert.ok(calls > 0 && calls <= 20, `${calls} statements`);
+  });
+
+  await t.test("a chart of a fleet reads each stream once for each slice, not for each journal entry", async () => {
+    await publishRounds(gateway, streamNames("device", 50), 60, () => ({ payload: 1 }));
+    await sql("SELECT pg_stat_statements_reset()");
+
+    assert.equal((await call(gateway, "GET", "/events/buckets?match=device.*")).status, 200);
+
+    const { calls, rows } = await costOf(pageReads);
+    assert.ok(calls > 0 && calls <= 3 && rows < 3300, `${calls} statements, ${rows} rows`);
   });
 
   await t.test("readers at different heads share one load", async () => {

@@ -53,7 +53,8 @@ for (let round = seed; round < seed + rounds; round += 1) {
         const gateways = scenario.isLong ? [upstream] : [upstream, mirror];
         // A stream must exceed the buffers between the store and a reader, or no loss could overtake the reader.
         const payloadBytes = scenario.during ? 16_000 : 0;
-        const world = new World(gateways, { name: `s${index}`, random: generator(round * 1000 + index), payloadBytes });
+        const { streamCount } = scenario;
+        const world = new World(gateways, { name: `s${index}`, random: generator(round * 1000 + index), payloadBytes, streamCount });
         const reads = await runScenario(world, scenario, readers);
         const faulty = reads.filter((read) => faultsOf(read).length > 0);
         correctReads.push(...reads.filter((read) => !faulty.includes(read)));
@@ -65,8 +66,9 @@ for (let round = seed; round < seed + rounds; round += 1) {
 
 test("buckets count the model's events or report the losses before the read", async (t) => {
   const gateway = await startGateway(t, { args, unixSocket: true });
-  for (const [index, scenario] of scenarios.filter(({ during, accepts }) => !during && !accepts).entries()) {
-    const world = new World([gateway], { name: `s${index}`, random: generator(seed * 1000 + index), payloadBytes: 0 });
+  for (const [index, scenario] of scenarios.filter(({ during, accepts, streamCount }) => !during && (!accepts || streamCount)).entries()) {
+    const { streamCount } = scenario;
+    const world = new World([gateway], { name: `s${index}`, random: generator(seed * 1000 + index), payloadBytes: 0, streamCount });
     const reads = await runScenario(world, { ...scenario, readsPerReader: 12 }, [bucketReader]);
     const faulty = reads.filter((read) => faultsOf(read).length > 0);
     assert.ok(reads.length > 0 && faulty.length === 0, [world.history.join("; "), ...faulty.map(describeFaults)].join("\n"));

@@ -26,7 +26,7 @@ function chooseRequest(world, scenario, reader) {
     [...starts, "latest", "latest"].flatMap((start) =>
       [...Object.keys(filters), "none", "none", "none"].map((filter) => ({
         match,
-        streams: world.streams.slice(0, match || reader.readsSeveral ? 2 : 1),
+        streams: match ? world.streams : world.streams.slice(0, reader.readsSeveral ? 2 : 1),
         start,
         filter,
         count: between(1, chance(0.5) ? 8 : 70),

@@ -12,6 +12,7 @@ import { searchLimit } from "./checker.mjs";
  * @property {(request: import("./model.mjs").Request) => boolean} [accepts]
  * @property {string[]} [readers] The names of the readers, if using all would take too long.
  * @property {number} [readsPerReader]
+ * @property {number} [streamCount] The default is 2.
  * @property {boolean} [isLong] Its stream is so long that the mirror is stopped, and the readers start one at a time.
  */
 
@@ -55,6 +56,23 @@ async function randomSteps(world) {
   for (let count = 0; count < 2; count += 1) for (const step of choices[world.random.between(0, 3)]) await step(world);
 }
 
+/** @returns {Step} Each event has its own journal entry. Two large events of the third stream exceed the bytes of a page. */
+const interleave = (rounds) => (world) => {
+  const paddingOf = (index) => "x".repeat(index === 2 && world.random.chance(0.7) ? 70_000 : 10);
+  const round = () => world.streams.map((stream, index) => [{ ...randomEvent(world.random), stream, padding: paddingOf(index) }]);
+  return world.publishRounds(Array.from({ length: rounds }, round).flat());
+};
+
+async function removeFromFleet(world) {
+  await world.remove("trim", world.streams[1], world.random.between(60, 100));
+  await world.remove("trim", world.streams[2], world.random.between(20, 70));
+  await world.remove("compact", world.streams[4], world.random.between(30, 90));
+  await world.delete(world.streams[5]);
+}
+
+// A mirror copies each stream separately, so its last events of a pattern can differ from the model's.
+const fleet = { streamCount: 8, accepts: ({ match, start }) => Boolean(match) && start !== "last", readsPerReader: 1 };
+const interleaved = [interleave(3), bookmark, interleave(9)];
 const isWholeTable = ({ start, filter }) => start === "latest" && filter === "none";
 const small = [snapshot, publish(12), bookmark, publish(12)];
 const large = [snapshot, publish(12), bookmark, publish(48)];
@@ -93,6 +111,8 @@ export const scenarios = [
   },
   { name: "a stale stream", before: [capture, bookmark, dropTable], readsPerReader: 2 },
   { name: "a stream that becomes stale", before: [capture, bookmark], during: [[dropTable]], readsPerReader: 2 },
+  { name: "interleaved streams with losses before the read", ...fleet, before: [...interleaved, removeFromFleet, interleave(2)] },
+  { name: "interleaved streams with losses during the read", ...fleet, before: interleaved, during: [[removeFromFleet, interleave(1)]] },
   {
     name: "a long search",
     before: [...small, filler, snapshot],

@@ -1,4 +1,4 @@
-// Two streams of one pattern. Each operation changes the store and the model alike, and waits for the mirror.
+// The streams of one pattern. Each operation changes the store and the model alike, and waits for the mirror.
 
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
@@ -40,11 +40,11 @@ export class World {
 
   /**
    * @param {import("../../../support/gateway.mjs").Gateway[]} gateways The upstream, and optionally its mirror.
-   * @param {{name: string, random: ReturnType<import("../../../support/random.mjs").generator>, payloadBytes: number}} options
+   * @param {{name: string, random: ReturnType<import("../../../support/random.mjs").generator>, payloadBytes: number, streamCount?: number}} options
    */
-  constructor(gateways, { name, random, payloadBytes }) {
+  constructor(gateways, { name, random, payloadBytes, streamCount = 2 }) {
     Object.assign(this, { gateways, upstream: gateways[0], name, random, padding: "x".repeat(payloadBytes) });
-    this.streams = [`${name}_a`, `${name}_b`];
+    this.streams = [..."abcdefghijklmnopqrstuvwxyz".slice(0, streamCount)].map((letter) => `${name}_${letter}`);
     this.match = `${name}_*`;
     this.model = new Model(this.streams);
   }
@@ -66,12 +66,24 @@ export class World {
 
   /** @param {string} stream @param {Partial<import("./model.mjs").Event & {isFinal: boolean}>[]} events */
   async publish(stream, events) {
+    await this.publishRounds([events.map((event) => ({ ...event, stream }))]);
+  }
+
+  /** Publishes each list in its own request. Each event has a `stream`, and can have its own `padding`. */
+  async publishRounds(rounds) {
+    for (const events of rounds) await this.#sendEvents(events);
+    for (const stream of new Set(rounds.flat().map((event) => event.stream))) {
+      await this.#settle(stream, `publish through ${this.model.streams[stream].head}`);
+    }
+  }
+
+  async #sendEvents(events) {
     const batch = [];
     const headers = { "content-type": "application/x-ndjson" };
     const flush = () => batch.length > 0 && send(this.upstream, "POST", "/events", { headers, body: batch.splice(0).join("\n") });
-    for (const fields of events) {
+    for (const { stream, padding = this.padding, ...fields } of events) {
       const { id, sequence, key, color, deleted, isSnapshot, isFinal } = this.model.publish(stream, fields);
-      const payload = { id, stream, sequence, name: key, color, isFinal, padding: this.padding };
+      const payload = { id, stream, sequence, name: key, color, isFinal, padding };
       if (deleted) {
         await flush(); // A batch cannot contain a tombstone.
         await send(this.upstream, "POST", at(stream, `/events?key=${key}&tombstone=true`));
@@ -80,7 +92,6 @@ export class World {
       }
     }
     await flush();
-    await this.#settle(stream, `publish through ${this.model.streams[stream].head}`);
   }
 
   /** Publishes events that pass no filter. The model only counts them, so later reads must have a filter. */
