@@ -9,7 +9,9 @@ namespace {
 store::read_request store_request(const page_request& wanted, read_size size) {
     store::read_request request{
         wanted.stream, wanted.after, wanted.through, size.events_max, size.bytes_max, wanted.key};
-    request.events_max = halved(request.events_max, wanted.halvings);
+    // Without envelopes, the limit of bytes is enough.
+    if (wanted.format.content != frame_content::payload)
+        request.events_max = halved(request.events_max, wanted.halvings);
     request.bytes_max = halved(request.bytes_max, wanted.halvings);
     request.includes_kept = wanted.includes_kept;
     return request;
