@@ -34,8 +34,8 @@ struct segment_summary {
     std::vector<std::string> groups = {}; // Their labels, in the order of their first events.
     std::vector<row> rows = {};
     std::vector<journal_loss> losses = {}; // Of the sources.
-    std::chrono::steady_clock::time_point read_began_at =
-        {}; // Identifies the read that scanned it.
+    // Identifies the read that scanned it.
+    std::chrono::steady_clock::time_point read_began_at = {};
     std::chrono::steady_clock::time_point scanned_at = {};
 
     void drop_rows() noexcept;

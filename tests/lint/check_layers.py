@@ -69,7 +69,7 @@ BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
 # folder: the Boost libraries that it may use; the others may use any but Beast
 BOOST = {
     "store": BOOST_SMALL | {"json"},
-    **{folder: BOOST_SMALL | {"pfr"} for folder in LAYERS if folder.startswith("store/")},
+    **{folder: BOOST_SMALL | {"endian", "pfr"} for folder in LAYERS if folder.startswith("store/")},
     "gateway/base": BOOST_SMALL | {"intrusive", "scope_exit"},
 }
 
