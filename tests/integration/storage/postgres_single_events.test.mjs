@@ -18,7 +18,7 @@ const follow = (db, after, count, bytes) => db.run("SELECT * FROM streamld.follo
 
 /** Returns a query file with its variables off. */
 const queryFile = (name) =>
-  readFileSync(new URL(`../../../store/postgres/read/${name}.sql`, import.meta.url), "utf8").replace(/^\\if.*?^\\else|^\\endif/gms, "");
+  readFileSync(new URL(`../../../store/postgres/read/${name}.sql`, import.meta.url), "utf8").replace(/^\\if.*?^\\(else|endif)|^\\endif/gms, "");
 
 /** Appends events with payloads of these sizes as one journal entry. */
 const appendBatch = (db, stream, sizes) =>
@@ -42,8 +42,8 @@ test("follow_journal() returns the entries of read_journal() with the events of 
 
   async function assertAgrees(position) {
     const rows = await arrays(db, `SELECT * FROM streamld.follow_journal(${position}, 100, 1000000)`);
-    const entries = await arrays(db, `EXECUTE read_journal(${position}, '', 100, NULL, NULL, true)`);
-    const state = entries.pop().slice(-3);
+    const entries = await arrays(db, `EXECUTE read_journal(${position}, '', 100, NULL, NULL, true, NULL)`);
+    const state = entries.pop().slice(-4, -1);
     const expected = [];
     for (const [place, kind, stream, epoch, after, through, reason] of entries) {
       const page = await arrays(db, `EXECUTE read_pages('{${stream}}', '{${after}}', '{${through}}', '{""}', '{100}', '{1000}', 1000)`);
