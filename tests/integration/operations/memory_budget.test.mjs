@@ -260,8 +260,13 @@ describe("under a memory limit", { skip: needsMount() }, () => {
       const readers = await Promise.all(times(8, () => WsClient.open(gateway, "?stream=s&after=0")));
       t.after(() => readers.map((reader) => reader.terminate()));
       await call(gateway, "POST", at("s", "/events"), { headers: ndjson, body: largestBatch.subarray(0, 12 * mebibyte) });
-      for (const reader of readers) await reader.frames("s", 12);
-      return metric(gateway, "streamld_tail_bytes");
+      // Cached events expire within seconds, so on a busy machine the last sample alone can be too late.
+      let peak = await metric(gateway, "streamld_tail_bytes");
+      for (const reader of readers) {
+        await reader.frames("s", 12);
+        peak = Math.max(peak, await metric(gateway, "streamld_tail_bytes"));
+      }
+      return peak;
     };
 
     assert.ok((await cached()) <= 8 * mebibyte);
