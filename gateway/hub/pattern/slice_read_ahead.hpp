@@ -24,7 +24,8 @@ public:
 
     explicit slice_read_ahead(hub& owner) noexcept : hub_(owner) {}
 
-    /// Returns the next page, or nothing if there is no room. Throws store::error.
+    /// Returns the next page, or std::nullopt if no long slice is available. The caller must then
+    /// read a single page itself. Throws store::error.
     boost::asio::awaitable<std::optional<journal_slice>> read(cursor& reader, slice_request wanted);
 
     void expire(std::chrono::steady_clock::time_point now) noexcept;
