@@ -1,6 +1,5 @@
 import { callOut } from "./callout.js";
-import type { Connection } from "./connection.js";
-import { ConnectionSet } from "./connection_set.js";
+import type { Connection } from "./connection/connection.js";
 import type { Token } from "./credentials.js";
 import { StreamldError } from "./errors.js";
 import { judgeFailure } from "./failures.js";
@@ -12,6 +11,7 @@ import type { Carrier, Reader } from "./reader.js";
 import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
+import { ConnectionSet } from "./subscriptions/connection_set.js";
 import type { Settings } from "./transports.js";
 import type {
   AddressedEvent,

@@ -2,10 +2,10 @@
 
 import { ExternalStore } from "./external_store.js";
 import { withStale } from "./incomplete.js";
-import { Mirror, type TimedRow } from "./mirror.js";
 import { locateRow } from "./row_id.js";
-import { type RowChange, RowSnapshots } from "./row_snapshots.js";
 import { pageClient } from "./store.js";
+import { Mirror, type TimedRow } from "./tables/mirror.js";
+import { type RowChange, RowSnapshots } from "./tables/row_snapshots.js";
 import type {
   CollectionClient,
   EndReason,

@@ -3,9 +3,9 @@
 
 import { callOut, report } from "./callout.js";
 import { withStale } from "./incomplete.js";
-import { type Change, Mirror } from "./mirror.js";
 import { locateRow, nameOf } from "./row_id.js";
 import { pageClient } from "./store.js";
+import { type Change, Mirror } from "./tables/mirror.js";
 import type { CollectionClient, Incomplete, TableOptions, TableSource } from "./types.js";
 import { locateWrite } from "./written.js";
 

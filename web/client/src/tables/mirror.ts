@@ -1,7 +1,7 @@
 // The newest payload of each key of a stream or pattern, kept current: what both kinds of collection are built on.
 
-import { addLosses } from "./incomplete.js";
-import { locateRow, rowId } from "./row_id.js";
+import { addLosses } from "../incomplete.js";
+import { locateRow, rowId } from "../row_id.js";
 import type {
   CollectionClient,
   EndReason,
@@ -13,10 +13,10 @@ import type {
   SubscriptionState,
   TableOptions,
   TableSource,
-} from "./types.js";
-import { isSparse, viewOf } from "./view.js";
-import type { View } from "./wire.js";
-import type { Written } from "./written.js";
+} from "../types.js";
+import { isSparse, viewOf } from "../view.js";
+import type { View } from "../wire.js";
+import type { Written } from "../written.js";
 
 /** Undefined: there was no such row, or is none any more. */
 export interface Change<Row> {

@@ -2,10 +2,10 @@
 // so a second reader begins on another one. Once it is live, it joins a reader with the same view. If the stream has
 // many views, it joins one with a different view, and both then filter locally.
 
-import { Connection } from "./connection.js";
-import { StreamldError } from "./errors.js";
-import type { Reader } from "./reader.js";
-import type { Settings } from "./transports.js";
+import { Connection } from "../connection/connection.js";
+import { StreamldError } from "../errors.js";
+import type { Reader } from "../reader.js";
+import type { Settings } from "../transports.js";
 
 /** Views are merged once a stream uses this many connections. SSE competes for a browser's six HTTP/1.1 connections. */
 const mergeThresholds = { websocket: 16, sse: 4 };

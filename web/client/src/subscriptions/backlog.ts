@@ -4,9 +4,9 @@
 // their cursor, as after a reconnect. Gaps, errors, staleness and the end of the stream therefore always come
 // from the socket.
 
-import { addLosses, hasLostRows, noticeOf } from "./incomplete.js";
-import type { Ranges } from "./ranges.js";
-import { isSparse, viewOf } from "./view.js";
+import { addLosses, hasLostRows, noticeOf } from "../incomplete.js";
+import type { Ranges } from "../ranges.js";
+import { isSparse, viewOf } from "../view.js";
 import type {
   ClientMessage,
   Envelope,
@@ -16,7 +16,7 @@ import type {
   StreamNews,
   Subscribed,
   SubscriptionRequest,
-} from "./wire.js";
+} from "../wire.js";
 
 /** Fewer events do not repay the additional round trips. */
 const bulkEventsMin = 2000;

@@ -1,15 +1,14 @@
 // The subscriptions of one connection. Readers of the same stream or pattern share one subscription at the gateway.
 
-import { Backlog, suitsRange } from "./backlog.js";
-import type { Token } from "./credentials.js";
-import type { StreamldError } from "./errors.js";
-import { judgeFailure } from "./failures.js";
-import { isFromProxy } from "./http.js";
-import type { Channel } from "./link.js";
-import { unionOf } from "./local_filter.js";
-import type { Ranges } from "./ranges.js";
-import type { Reader } from "./reader.js";
-import type { SubscriptionState } from "./types.js";
+import type { Token } from "../credentials.js";
+import type { StreamldError } from "../errors.js";
+import { judgeFailure } from "../failures.js";
+import { isFromProxy } from "../http.js";
+import type { Channel } from "../link.js";
+import { unionOf } from "../local_filter.js";
+import type { Ranges } from "../ranges.js";
+import type { Reader } from "../reader.js";
+import type { SubscriptionState } from "../types.js";
 import {
   type GapSignal,
   type News,
@@ -19,7 +18,8 @@ import {
   type StreamEnded,
   type Subject,
   topicOf,
-} from "./wire.js";
+} from "../wire.js";
+import { Backlog, suitsRange } from "./backlog.js";
 
 export interface SubscriptionsHost {
   /** The link has skipped an event. */

@@ -1,11 +1,11 @@
-import { retryDelay } from "./backoff.js";
-import { claimsOf, identityOf, renewalDelay, type Token } from "./credentials.js";
-import { explain, StreamldError } from "./errors.js";
-import { judgeFailure } from "./failures.js";
-import { isFromProxy } from "./http.js";
-import type { Link, LinkEnd } from "./link.js";
-import { presenceRenewalMs } from "./presence.js";
-import { Ranges } from "./ranges.js";
+import { retryDelay } from "../backoff.js";
+import { claimsOf, identityOf, renewalDelay, type Token } from "../credentials.js";
+import { explain, StreamldError } from "../errors.js";
+import { judgeFailure } from "../failures.js";
+import { isFromProxy } from "../http.js";
+import type { Link, LinkEnd } from "../link.js";
+import { presenceRenewalMs } from "../presence.js";
+import { Ranges } from "../ranges.js";
 import {
   fallbackMs,
   openingMs,
@@ -14,12 +14,12 @@ import {
   silenceMs,
   silenceTimeout,
   TransferAllowance,
-} from "./timeouts.js";
-import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
+} from "../timeouts.js";
+import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "../timers.js";
+import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "../transports.js";
+import type { ConnectionStatus } from "../types.js";
+import type { Refusal, ServerMessage } from "../wire.js";
 import { Traffic, type TrafficHost } from "./traffic.js";
-import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "./transports.js";
-import type { ConnectionStatus } from "./types.js";
-import type { Refusal, ServerMessage } from "./wire.js";
 
 const watchEvery = 5000;
 /** The client keeps to a transport that has worked for this many failures, because the gateway may just be restarting. */

@@ -1,14 +1,14 @@
 // The subscriptions and requests of one connection, and the state that they share. Both outlive the connection's links.
 
-import { covers, type Token } from "./credentials.js";
-import { StreamldError } from "./errors.js";
-import { isProxyError, judgeFailure } from "./failures.js";
-import type { Channel, Link, Operation } from "./link.js";
-import type { Ranges } from "./ranges.js";
-import { Requests } from "./requests.js";
-import { Subscriptions, type SubscriptionsHost } from "./subscriptions.js";
-import type { Settings } from "./transports.js";
-import type { Refusal, ServerMessage } from "./wire.js";
+import { covers, type Token } from "../credentials.js";
+import { StreamldError } from "../errors.js";
+import { isProxyError, judgeFailure } from "../failures.js";
+import type { Channel, Link, Operation } from "../link.js";
+import type { Ranges } from "../ranges.js";
+import { Requests } from "../requests.js";
+import { Subscriptions, type SubscriptionsHost } from "../subscriptions/subscriptions.js";
+import type { Settings } from "../transports.js";
+import type { Refusal, ServerMessage } from "../wire.js";
 
 export interface TrafficHost extends SubscriptionsHost {
   /** The end of the link cancels the retry. A `reason` becomes part of the connection's status. */
