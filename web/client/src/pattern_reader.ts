@@ -1,7 +1,7 @@
 import { callOut, reportGap } from "./callout.js";
 import { GapError } from "./errors.js";
 import { type Carrier, Reader } from "./reader.js";
-import { admit, begin, canJoin, type Progress, standAt } from "./subscription_state.js";
+import { admit, begin, type Progress, standAt } from "./subscription_state.js";
 import type { PatternOptions, PatternSubscription } from "./types.js";
 import { type GapSignal, type PatternNews, toEnd, toGap, toStreamEvent } from "./wire.js";
 
@@ -43,10 +43,6 @@ export class PatternReader extends Reader<string> implements PatternSubscription
     if (type === "Subscribed") this.move(admit(this.progress));
     if (type === "CaughtUp") this.move({ ...this.progress, state: "live" });
     return true;
-  }
-
-  protected canJoin(peer: Progress): boolean {
-    return canJoin(this.progress, peer) && this.progress.start.after === peer.start.after;
   }
 
   protected bridge(signal: GapSignal): Progress {

@@ -5,7 +5,6 @@ import {
   ask,
   askAlong,
   begin,
-  canAskAlong,
   firstPart,
   isFromNow,
   join,
@@ -49,6 +48,13 @@ export interface Carrier {
   leave(reader: Reader): void;
 }
 
+/** The subscription at the gateway that serves a reader. */
+export interface Upstream {
+  /** Sends a new request from the readers' cursors. */
+  restart(): void;
+  remove(reader: Reader): void;
+}
+
 type Options = ViewOptions &
   Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale" | "onIncomplete">;
 
@@ -80,7 +86,9 @@ export abstract class Reader<Position = unknown> {
   mayLoadInBulk = true;
   /** Set if the reader's filters can also be applied in the client. */
   filter: LocalFilter | undefined;
-  protected progress: Progress;
+  sharesEagerly = false;
+  upstream: Upstream | undefined;
+  progress: Progress;
   readonly #options: Options;
   readonly #carrier: Carrier;
   readonly #over = deferred<void>();
@@ -247,45 +255,17 @@ export abstract class Reader<Position = unknown> {
     return refusals;
   }
 
-  /** Takes part in what `peer` asked for, if that is the same and not answered yet. */
-  askAlong(peer: Reader): boolean {
-    const [own, other] = [this, peer].map((one) => JSON.stringify([one.view, one.nextStart]));
-    if (own !== other || !canAskAlong(this.progress, peer.progress)) return false;
-    this.progress = askAlong(this.progress, peer.progress);
-    return true;
-  }
-
   isBehind(other: Reader): boolean {
     return (this.progress.cursor ?? 0) < (other.progress.cursor ?? 0);
   }
 
-  /** From now on what `peer` receives is for this one, too; false if it would miss something. */
-  join(peer: Reader): boolean {
-    // The gateway omits a removal if the peer never received the row, but with conflation this reader may have.
-    if (this.view.conflate && this.view.where) return false;
-    if (this.#endsStale !== peer.#endsStale || this.#signaledStale !== peer.#signaledStale)
-      return false;
-    if (JSON.stringify(this.view) !== JSON.stringify(peer.view) || !this.canJoin(peer.progress))
-      return false;
-    this.progress = join(this.progress, peer.progress);
-    return true;
+  /** Shares the request of `peer`, whether or not the gateway has accepted it. */
+  follow(peer: Reader): void {
+    this.progress = (peer.isAccepted ? join : askAlong)(this.progress, peer.progress);
   }
 
-  get #isTable(): boolean {
-    return this.progress.latestThrough !== undefined;
-  }
-
-  /** Removals include compacted events, which a subscription without `where` gets only if it reads a table. */
-  get canMerge(): boolean {
-    return this.filter !== undefined && (this.#isTable || !this.view.removals);
-  }
-
-  /** True if one subscription with a wider view can serve both readers. */
-  canMergeWith(peer: Reader): boolean {
-    const areReady = [this, peer].every((one) => one.canMerge && one.state === "live");
-    return (
-      areReady && this.#isTable === peer.#isTable && this.progress.epoch === peer.progress.epoch
-    );
+  get staleness(): string {
+    return `${this.#endsStale} ${this.#signaledStale}`;
   }
 
   enterAgain(): void {
@@ -321,8 +301,6 @@ export abstract class Reader<Position = unknown> {
   }
 
   // ---- inside
-
-  protected abstract canJoin(peer: Progress): boolean;
 
   /** Tells the program of a gap, and says where to go on. What it throws ends the subscription. */
   protected abstract bridge(signal: GapSignal): Progress | Promise<Progress>;

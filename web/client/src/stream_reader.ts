@@ -6,7 +6,6 @@ import {
   accept,
   advance,
   begin,
-  canJoin,
   catchUp,
   firstPart,
   goOn,
@@ -24,6 +23,11 @@ import {
   toStreamEvent,
 } from "./wire.js";
 
+export interface StreamReaderOptions extends SubscribeOptions {
+  /** For charts, which also set `after` and `epoch`. See `ReaderFacts`. */
+  readonly sharesEagerly?: boolean;
+}
+
 /** A subscription to one stream. It checks each number, so that no event is missed or comes twice. */
 export class StreamReader extends Reader<number> implements Subscription {
   readonly stream: string;
@@ -31,12 +35,17 @@ export class StreamReader extends Reader<number> implements Subscription {
   /** The stream came into being under the subscription. Until its epoch is known, nobody else can tell us that it is gone. */
   #isUnsure = false;
 
-  constructor(stream: string, options: SubscribeOptions, carrier: Carrier) {
+  constructor(stream: string, options: StreamReaderOptions, carrier: Carrier) {
     super({ stream }, begin(options), options, carrier);
     this.stream = stream;
     this.#options = options;
     this.position = options.after;
-    if (isSparse(this.view) && !this.view.conflate) {
+    if (options.sharesEagerly) {
+      this.sharesEagerly = true;
+      // The shared request can start before this reader's cursor.
+      this.progress = { ...this.progress, cursor: options.after };
+    }
+    if ((isSparse(this.view) || this.sharesEagerly) && !this.view.conflate) {
       const filter = new LocalFilter(this.view, options.from === "latest");
       if (filter.isExact) this.filter = filter;
     }
@@ -81,10 +90,6 @@ export class StreamReader extends Reader<number> implements Subscription {
         if (this.#isUnsure && news.reason === "epoch") this.meetGap(news);
     }
     return true;
-  }
-
-  protected canJoin(peer: Progress): boolean {
-    return canJoin(this.progress, peer);
   }
 
   protected async bridge(signal: GapSignal): Promise<Progress> {

@@ -4,6 +4,7 @@ import { retryDelay } from "../backoff.js";
 import { unreachable } from "../errors.js";
 import type { StreamldError } from "../index.js";
 import type { EventPage } from "../records.js";
+import type { StreamReaderOptions } from "../stream_reader.js";
 import { watchdog } from "../timers.js";
 import type { StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
@@ -16,7 +17,6 @@ import { type Access, Requests } from "./requests.js";
 import { Sample } from "./sample.js";
 import { compare, idOf } from "./scene.js";
 import { resolveTime, type Settings } from "./settings.js";
-import { followStream } from "./shared_stream.js";
 import { type BucketsResponse, groupsMax, type Table } from "./table.js";
 
 /** A stream with fewer events is young, and its defaults can still change. */
@@ -164,8 +164,9 @@ export class Feed {
   #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {
     const { stream, match, filter } = this.settings;
     const client = borrowClient(this.#access, this.#requests.identity, signal);
-    const onError = (error: unknown) => this.#fail(error, signal);
-    const listeners = {
+    const options = {
+      ...filter,
+      gap: "stop" as const,
       signal,
       onEvent: (event: StreamEvent) => {
         const { now, since, until } = this.period;
@@ -177,12 +178,11 @@ export class Feed {
       onStale: (isStale: boolean) => table.incomplete[isStale ? "add" : "delete"]("stale"),
     };
     table.incomplete.delete("stale"); // The subscription reports it again if it still applies.
-    if (match)
-      client
-        .subscribeMatching(match, { ...listeners, ...filter, after: `${next}`, gap: "stop" })
-        .closed.catch(onError);
-    else
-      followStream(client, stream, epoch, { ...listeners, filter, after: Number(next), onError });
+    const start: StreamReaderOptions = { after: Number(next), epoch, sharesEagerly: true };
+    const subscription = match
+      ? client.subscribeMatching(match, { ...options, after: `${next}` })
+      : client.subscribe(stream, { ...options, ...start });
+    subscription.closed.catch((error) => this.#fail(error, signal));
   }
 
   /** Returns the listener for a new subscription. Connecting counts as a lost connection only if it lasts. */

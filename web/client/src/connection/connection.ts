@@ -1,7 +1,6 @@
 import { retryDelay } from "../backoff.js";
 import { claimsOf, identityOf, renewalDelay, type Token } from "../credentials.js";
 import { explain, StreamldError } from "../errors.js";
-import { judgeFailure } from "../failures.js";
 import { isFromProxy } from "../http.js";
 import type { Link, LinkEnd } from "../link.js";
 import { presenceRenewalMs } from "../presence.js";
@@ -20,13 +19,14 @@ import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "
 import type { ConnectionStatus } from "../types.js";
 import type { Refusal, ServerMessage } from "../wire.js";
 import { Traffic, type TrafficHost } from "./traffic.js";
+import {
+  chooseTransport,
+  fallbackOf,
+  type TransportEvent,
+  type TransportState,
+} from "./transport_choice.js";
 
 const watchEvery = 5000;
-/** The client keeps to a transport that has worked for this many failures, because the gateway may just be restarting. */
-const toleratedFailures = 3;
-/** The pauses before each test of the better transports. After these, it is `upgradeIntervalMs`. */
-const upgradeDelaysMs = [1000, 30_000, 120_000];
-const upgradeIntervalMs = 600_000;
 /** How long a connection without anything to do is kept. */
 const lingering = 5000;
 
@@ -44,12 +44,9 @@ export class Connection {
   readonly #onStatus: () => void;
   readonly #timers = new Map<string | symbol, Cancel>();
   #link: Link | undefined;
-  #ranges: Ranges | undefined;
   /** Counts links, so that what was begun for one is not done to the next. */
   #attempt = 0;
-  #transport: Transport = "sse";
-  #failures = 0;
-  #upgradeTests = 0;
+  #choice: TransportState = { transport: "sse", failures: 0, tests: 0 };
   /** The gateway has served a request on this link. */
   #wasAdmitted = false;
   #heardAt = 0;
@@ -102,13 +99,8 @@ export class Connection {
     this.#traffic.end(error);
   }
 
-  get #provenTransport(): Transport | undefined {
-    return this.#failures < toleratedFailures ? this.#settings.lastTransport : undefined;
-  }
-
-  get #nextTransport(): Transport | undefined {
-    const { transports } = this.#settings;
-    return transports[transports.indexOf(this.#transport) + 1];
+  get #transport(): Transport {
+    return this.#choice.transport;
   }
 
   #start(): void {
@@ -130,19 +122,52 @@ export class Connection {
   // ---- links
 
   #connect(): void {
-    const best =
-      this.#settings.transports.find((one) => one !== "shared" || this.requests.canShare) ?? "sse";
-    const proven = this.#provenTransport;
-    this.#upgradeTests = 0;
-    void this.#open(best !== "shared" && usesHttp(proven) ? proven : best);
+    this.#decide({ type: "start" });
   }
 
-  async #open(transport: Transport): Promise<void> {
+  /** Performs the action that `chooseTransport` returns for the event. */
+  #decide(event: TransportEvent): void {
+    const isOffline = globalThis.navigator?.onLine === false;
+    const [choice, action] = chooseTransport(this.#choice, event, {
+      ...this.#settings,
+      canShare: this.requests.canShare,
+      canRenew: this.#canRenew,
+      isIdle: this.#traffic.isIdle,
+      isOffline,
+      random: Math.random(),
+    });
+    const { reason = "", isTimeout } = event as Partial<LinkEnd>;
+    this.#choice = choice;
+    if (isTimeout && action.type !== "open") this.#allowance.grow();
+    switch (action.type) {
+      case "open":
+        void this.#open();
+        break;
+      case "test":
+        this.#testLater(action.delayMs, action.transports);
+        break;
+      case "idle":
+        this.#tell({ state: "idle" });
+        break;
+      case "close":
+        this.close(new StreamldError("unauthorized", reason));
+        break;
+      case "wait":
+        this.#after("retry", action.delayMs, () => this.#connect());
+        this.#tell({
+          state: isOffline ? "offline" : "waiting",
+          retryAt: Date.now() + action.delayMs,
+          reason: explain(reason, this.#settings.addresses.base, globalThis.location?.origin),
+        });
+    }
+  }
+
+  async #open(): Promise<void> {
     this.#shut();
     const attempt = this.#attempt;
     this.#heardAt = 0;
     this.#wasAdmitted = false;
-    this.#transport = transport;
+    const transport = this.#transport;
     // A failure of the token or ticket function says nothing about the transport.
     let mayBeBlocked = false;
     const limit = (timeout: number) =>
@@ -159,7 +184,7 @@ export class Connection {
       if (attempt !== this.#attempt) return;
       // An HTTP link itself reports whether SSE is blocked. Its writes are the same while it polls.
       mayBeBlocked = !usesHttp(transport);
-      const canFallBack = !!this.#nextTransport;
+      const canFallBack = !!fallbackOf(transport, this.#settings.transports);
       if (transport === "websocket") limit(canFallBack ? fallbackMs : openingMs);
       else limit(openingMs + this.#allowance.forUpload());
       this.#link = open({
@@ -181,41 +206,35 @@ export class Connection {
   #begin(token: Token): void {
     const isWebSocket = this.#transport === "websocket";
     // A ticket authorizes no other request.
-    this.#ranges = isWebSocket && !this.#settings.ticket ? new Ranges(this.#settings) : undefined;
+    this.#traffic.ranges =
+      isWebSocket && !this.#settings.ticket ? new Ranges(this.#settings) : undefined;
     // The first response must not wait for a large publish or for the store.
     if (token.text !== undefined) this.#authenticate(token.text);
     else if (isWebSocket) this.#link?.probe?.();
     this.#renewLater(token);
-    this.#traffic.begin(this.#link, token, this.#ranges);
+    this.#traffic.begin(this.#link, token);
     if (usesHttp(this.#transport)) this.#renewPresenceLater();
   }
 
-  /** An outage of the gateway looks like a blocked transport, so the better ones are tested again once it is serving. */
-  #upgradeLater(): void {
-    const { transports } = this.#settings;
-    const better = transports
-      .slice(0, transports.indexOf(this.#transport))
-      .filter((one) => one !== "shared");
-    if (better.length === 0) return;
+  #testLater(delayMs: number, transports: readonly Transport[]): void {
     const over = new AbortController();
     this.#timers.set("trial", () => over.abort());
-    this.#after("upgrade", upgradeDelaysMs[this.#upgradeTests] ?? upgradeIntervalMs, async () => {
-      this.#upgradeTests += 1;
-      for (const transport of better) {
+    this.#after("upgrade", delayMs, async () => {
+      for (const transport of transports) {
         const works = await delivers(
           transport,
           this.#settings,
-          this.subscriptions.anySubject,
+          this.subscriptions.readers[0]?.subject,
           this.#allowance,
           over.signal,
         ).catch(() => false);
         if (over.signal.aborted) return;
         if (!works) continue;
         this.#settings.lastTransport = transport;
-        void this.#open(transport);
+        this.#decide({ type: "tested", transport });
         return this.#traffic.onLoad(); // An idle connection must still end.
       }
-      this.#upgradeLater();
+      this.#decide({ type: "tested" });
     });
   }
 
@@ -229,7 +248,7 @@ export class Connection {
 
   #authenticate(token: string | undefined): void {
     this.#link?.send({ "@type": "Authenticate", token, ref: 0 });
-    if (this.#ranges) this.#ranges.token = token;
+    if (this.#traffic.ranges) this.#traffic.ranges.token = token;
   }
 
   /** The timers of all connections share one call. After a failure, the remaining lifetime sets the next delay. */
@@ -300,13 +319,10 @@ export class Connection {
 
   #take(message: ServerMessage, size: number): void {
     this.#hear();
-    if (proofs.includes(message["@type"])) {
-      if (!this.#wasAdmitted) {
-        this.#settings.lastTransport = this.#transport;
-        this.#upgradeLater();
-      }
-      this.#failures = 0;
+    if (!this.#wasAdmitted && proofs.includes(message["@type"])) {
       this.#wasAdmitted = true;
+      this.#settings.lastTransport = this.#transport;
+      this.#decide({ type: "served" });
     }
     if (this.status.state !== "open" && this.#provesTransport(message)) this.#tellTransport("open");
     if (this.#link) this.#dispatch(message, size); // A status listener may have closed the client.
@@ -314,7 +330,7 @@ export class Connection {
 
   /** Only a message opens a link, because a proxy can block everything after the handshake. */
   #provesTransport(message: ServerMessage): boolean {
-    if (this.#transport !== "sse" || this.subscriptions.isEmpty)
+    if (this.#transport !== "sse" || this.subscriptions.size === 0)
       return this.#transport !== "shared" && !isFromProxy(message);
     // Writes and errors are complete responses, which also pass a proxy that blocks event streams.
     return message["@type"] === "Subscribed";
@@ -337,46 +353,19 @@ export class Connection {
   }
 
   #lose(end: LinkEnd): void {
-    const next = this.#shouldFallBack(end) && this.#nextTransport;
-    if (end.isTimeout && !next) this.#allowance.grow();
     if (end.isRefused) this.#settings.credentials.discard(this.#traffic.token);
     this.#shut();
     if (end.isRefused) this.#settings.onRefused?.(end.reason);
     if (this.status.state === "closed") return; // A callback has closed the client.
     if (end.isTooLarge) this.requests.refuseLargest();
-    if (end.isRefused && judgeFailure("unauthorized", { canRenew: this.#canRenew }) === "fail")
-      this.close(new StreamldError("unauthorized", end.reason));
-    else if (this.#traffic.isIdle) this.#tell({ state: "idle" });
-    else if (next) void this.#open(next);
-    else this.#wait(end);
+    this.#decide({ type: "lost", ...end });
   }
 
-  #shouldFallBack({ mayBeBlocked = false, isRefused, retryAfter }: LinkEnd): boolean {
-    const hasReachedGateway = isRefused || retryAfter !== undefined;
-    // A successful publish can have proven an HTTP link whose event streams are blocked.
-    const isProven = this.#transport === this.#provenTransport && !usesHttp(this.#transport);
-    return mayBeBlocked && !hasReachedGateway && !isProven;
-  }
-
-  /** False if the next attempt would have the same credential. */
   get #canRenew(): boolean {
     const { credentials, ticket } = this.#settings;
     // A browser sends its cookie only when it connects, and may have a newer one by now.
     const mayHaveNewCookie = !credentials.exist && this.#wasAdmitted;
     return credentials.canRenew || ticket !== undefined || mayHaveNewCookie;
-  }
-
-  /** A browser may be wrong about the network, and a gateway on the same machine needs none: it is tried all the same. */
-  #wait({ reason: cause, retryAfter = 0 }: LinkEnd): void {
-    const { retry, addresses } = this.#settings;
-    const reason = explain(cause, addresses.base, globalThis.location?.origin);
-    const isOffline = globalThis.navigator?.onLine === false;
-    const delay = isOffline
-      ? retry.maximum
-      : Math.max(Math.min(retryAfter, retry.maximum), retryDelay(this.#failures, retry));
-    this.#failures += 1;
-    this.#after("retry", delay, () => this.#connect());
-    this.#tell({ state: isOffline ? "offline" : "waiting", retryAt: Date.now() + delay, reason });
   }
 
   #shut(): void {

@@ -3,28 +3,33 @@
 import { covers, type Token } from "../credentials.js";
 import { StreamldError } from "../errors.js";
 import { isProxyError, judgeFailure } from "../failures.js";
-import type { Channel, Link, Operation } from "../link.js";
+import type { Link, Operation } from "../link.js";
 import type { Ranges } from "../ranges.js";
 import { Requests } from "../requests.js";
-import { Subscriptions, type SubscriptionsHost } from "../subscriptions/subscriptions.js";
+import type {
+  SubscriptionChannel,
+  SubscriptionHost,
+} from "../subscriptions/gateway_subscription.js";
+import { Subscriptions } from "../subscriptions/subscriptions.js";
 import type { Settings } from "../transports.js";
 import type { Refusal, ServerMessage } from "../wire.js";
 
-export interface TrafficHost extends SubscriptionsHost {
+export interface TrafficHost extends SubscriptionHost {
   /** The end of the link cancels the retry. A `reason` becomes part of the connection's status. */
   retryLater(failures: number, act: () => void, reason?: string): void;
   /** A subscription or request was added or removed. */
   onLoad(isIdle: boolean): void;
 }
 
-export class Traffic implements Channel {
+export class Traffic implements SubscriptionChannel {
   readonly requests: Requests = new Requests(this);
-  readonly subscriptions: Subscriptions;
+  readonly subscriptions: Subscriptions = new Subscriptions(this);
+  readonly host: TrafficHost;
   link: Link | undefined;
   token: Token | undefined;
+  ranges: Ranges | undefined;
   ended: StreamldError | undefined;
   readonly #settings: Settings;
-  readonly #host: TrafficHost;
   #refs = 0;
   /** The link on whose behalf `authorize` is being called, or will be called again. */
   #authorizing: Link | undefined;
@@ -32,8 +37,7 @@ export class Traffic implements Channel {
 
   constructor(settings: Settings, host: TrafficHost) {
     this.#settings = settings;
-    this.#host = host;
-    this.subscriptions = new Subscriptions(this, host);
+    this.host = host;
   }
 
   get tokenCalls(): number {
@@ -41,12 +45,11 @@ export class Traffic implements Channel {
   }
 
   get isIdle(): boolean {
-    return this.subscriptions.isEmpty && this.requests.isEmpty;
+    return this.subscriptions.size === 0 && this.requests.isEmpty;
   }
 
-  begin(link: Link | undefined, token: Token, ranges?: Ranges): void {
+  begin(link: Link | undefined, token: Token): void {
     this.link = link;
-    this.subscriptions.ranges = ranges;
     this.resume(token);
     this.requests.renewPresence();
   }
@@ -54,14 +57,14 @@ export class Traffic implements Channel {
   /** Sends what has been waiting for a link or a token. Subscriptions go first, so that they receive the publishes. */
   resume(token = this.token): void {
     this.token = token;
-    this.subscriptions.resume();
+    for (const subscription of this.subscriptions.values()) subscription.start();
     this.requests.resume();
   }
 
   interrupt(): void {
     this.link = this.token = undefined;
     this.requests.interrupt();
-    this.subscriptions.interrupt();
+    for (const subscription of [...this.subscriptions.values()]) subscription.interrupt();
   }
 
   permits(name: string): boolean {
@@ -84,7 +87,7 @@ export class Traffic implements Channel {
       this.#authorizeFailures = 0;
       finish();
     } catch (error) {
-      if (link === this.link) this.#host.retryLater(this.#authorizeFailures++, finish, `${error}`);
+      if (link === this.link) this.host.retryLater(this.#authorizeFailures++, finish, `${error}`);
     }
   }
 
@@ -98,7 +101,7 @@ export class Traffic implements Channel {
       hasOldToken: sentWith.call <= tokenCalls,
     });
     if (verdict === "retry")
-      return this.#host.retryLater(failures, repeat, isProxyError(type) ? detail : undefined);
+      return this.host.retryLater(failures, repeat, isProxyError(type) ? detail : undefined);
     if (verdict === "renew") {
       const token = await credentials.newerThan(tokenCalls).catch(() => sentWith);
       if (link !== this.link) return;
@@ -112,7 +115,10 @@ export class Traffic implements Channel {
     this.interrupt();
     this.ended = error ?? new StreamldError("closed", "the client was closed");
     this.requests.end(this.ended);
-    this.subscriptions.end(error);
+    for (const reader of this.subscriptions.readers) {
+      if (error) reader.fail(error);
+      else reader.close();
+    }
   }
 
   take(message: ServerMessage, size: number): void {
@@ -127,6 +133,6 @@ export class Traffic implements Channel {
   }
 
   onLoad(): void {
-    this.#host.onLoad(this.isIdle);
+    this.host.onLoad(this.isIdle);
   }
 }

@@ -1,16 +1,11 @@
-// Assigns a client's readers to connections. The gateway allows one subscription to a stream or pattern per connection,
-// so a second reader begins on another one. Once it is live, it joins a reader with the same view. If the stream has
-// many views, it joins one with a different view, and both then filter locally.
+// Owns a client's connections, and assigns its readers to them as `place` decides.
 
 import { Connection } from "../connection/connection.js";
 import { StreamldError } from "../errors.js";
 import type { Reader } from "../reader.js";
 import type { Settings } from "../transports.js";
+import { place } from "./placement.js";
 
-/** Views are merged once a stream uses this many connections. SSE competes for a browser's six HTTP/1.1 connections. */
-const mergeThresholds = { websocket: 16, sse: 4 };
-/** How many filtered readers of a stream catch up at once. The others wait. */
-const loadingMax = 16;
 /** Chromium allows 255 WebSockets. Further connections would fall back to SSE, and block all requests to the host. */
 const browserConnectionsMax = 250;
 
@@ -37,29 +32,35 @@ export class ConnectionSet {
 
   leave(reader: Reader): void {
     this.#waiting.get(reader.topic)?.delete(reader);
-    for (const { subscriptions } of this.all) subscriptions.detach(reader);
+    reader.upstream?.remove(reader);
     this.#admitWaiting(reader.topic);
   }
 
   /** Returns false if the reader has to wait. */
-  #place(reader: Reader): boolean {
-    const { topic } = reader;
-    if (this.all.some(({ subscriptions }) => subscriptions.include(reader))) return true;
-    if (
-      reader.canMerge &&
-      this.all.filter(({ subscriptions }) => subscriptions.isLoading(topic)).length >= loadingMax
-    )
-      return false;
-    const free = this.all.find(({ subscriptions }) => subscriptions.hasRoomFor(topic));
-    if (free || !globalThis.location || this.all.length < browserConnectionsMax) {
-      (free ?? this.#connect()).subscriptions.attach(reader);
+  #place(reader: Reader, mayWiden = true): boolean {
+    const facts = this.all.map(({ subscriptions, status }) => {
+      const subscription = subscriptions.get(reader.topic);
+      const { readers = [], isMerged = false } = subscription ?? {};
+      const usesHttp = status.transport === "sse";
+      return { subscription, readers, isMerged, usesHttp, isFull: subscriptions.isFull };
+    });
+    const [action, index] = place(reader, facts);
+    const subscription = facts[index]?.subscription;
+    if (action === "join") subscription?.join(reader);
+    if (action === "widen" && mayWiden) subscription?.widen(reader);
+    if (action === "connect") this.#subscribe(reader, index);
+    return action !== "wait";
+  }
+
+  #subscribe(reader: Reader, index: number): void {
+    if (index < browserConnectionsMax || !globalThis.location) {
+      (this.all[index] ?? this.#connect()).subscriptions.add(reader);
     } else {
       const detail =
         "too many different views of one stream or pattern; subscribe once, and pass the data on";
       // The caller does not have its subscription yet.
       queueMicrotask(() => reader.fail(new StreamldError("too-many-requests", detail)));
     }
-    return true;
   }
 
   #admitWaiting(topic: string): void {
@@ -75,34 +76,12 @@ export class ConnectionSet {
   }
 
   #connect(): Connection {
-    const connection: Connection = new Connection(
-      this.#settings,
-      this.#onStatus,
-      (reader, hasCaughtUp) => {
-        if (this.#join(reader, connection) || (hasCaughtUp && this.#merge(reader, connection)))
-          connection.subscriptions.detach(reader);
-        if (hasCaughtUp) this.#admitWaiting(reader.topic);
-      },
-    );
+    const connection = new Connection(this.#settings, this.#onStatus, (reader, hasCaughtUp) => {
+      // This runs for each live event. Only a reader on another connection than the first can then move.
+      if (hasCaughtUp || connection !== this.main) this.#place(reader, hasCaughtUp);
+      if (hasCaughtUp) this.#admitWaiting(reader.topic);
+    });
     this.all.push(connection);
     return connection;
-  }
-
-  #join(reader: Reader, current: Connection): boolean {
-    if (current.subscriptions.isMerged(reader.topic)) return false;
-    return this.all
-      .slice(0, this.all.indexOf(current))
-      .some(({ subscriptions }) => subscriptions.adopt(reader));
-  }
-
-  #merge(reader: Reader, current: Connection): boolean {
-    const { topic } = reader;
-    if (current.subscriptions.isMerged(topic)) return false;
-    const others = this.all.filter((one) => one !== current && one.subscriptions.has(topic));
-    const mergeInto = ({ subscriptions }: Connection) => subscriptions.merge(reader);
-    const merged = others.filter(({ subscriptions }) => subscriptions.isMerged(topic));
-    const threshold = mergeThresholds[current.status.transport ?? "websocket"];
-    const hasManyViews = merged.length > 0 || others.length + 1 >= threshold;
-    return merged.some(mergeInto) || (hasManyViews && others.some(mergeInto));
   }
 }
