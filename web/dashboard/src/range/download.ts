@@ -53,7 +53,7 @@ export async function readTable(
   // If compaction overtakes the read, a later event can replace or delete a row.
   const rows = new Map<string | undefined, string>();
   const incomplete = await readLines(request, { from: "latest" }, (lines) => {
-    for (const line of lines.split(/(?<=\n)/)) {
+    for (const line of splitLines(lines)) {
       const { key, deleted } = JSON.parse(line) as Envelope;
       rows.delete(key);
       if (key !== undefined && !deleted) rows.set(key, line);
@@ -88,6 +88,9 @@ async function readLines(
   }
 }
 
+/** Each line keeps its line break. */
+const splitLines = (lines: string): string[] => lines.match(/[^\n]*\n/g) ?? [];
+
 // The number stands before all that an event's publisher has chosen but its stream's name, whose quotes are escaped.
 const numberOf = (line: string): number => Number(/"sequence":(\d+)/.exec(line)?.[1] ?? 0);
 
@@ -95,7 +98,6 @@ const lastNumber = (lines: string): number =>
   numberOf(lines.slice(lines.lastIndexOf("\n", lines.length - 2) + 1));
 
 const linesUpTo = (lines: string, to: number): string =>
-  lines
-    .split(/(?<=\n)/)
+  splitLines(lines)
     .filter((line) => numberOf(line) <= to)
     .join("");
