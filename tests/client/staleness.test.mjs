@@ -89,7 +89,7 @@ describe("staleness", () => {
     });
     const changes = [];
     const seen = record(client, "merged", { onStale: (stale) => changes.push(`${stale} ${seen.events.length}`) });
-    record(client, "other");
+    record(client, "other", { after: 0 }); // Streams with equal starts would share their first response.
 
     await until(() => changes.length === 2, "both changes");
     assert.deepEqual(changes, ["true 0", "false 1"]);

@@ -28,15 +28,21 @@ function resumeOptions({ asked, place, hasLostRows = asked.allowLostRows }: Foll
   return { ...viewOf(asked), ...(isLoading && hasLostRows && { allowLostRows: true }) };
 }
 
-/** Who can share a response: those that stand somewhere, with the same view, as many as fit. */
+/** The parameters that apply to all streams of a response. */
+function optionsOf(followed: Followed): object {
+  const { "@type": _, stream, ref, ...start } = followed.asked;
+  return followed.place ? resumeOptions(followed) : start;
+}
+
+/** Streams share a response if they have the same view, and either a place or the same start. Patterns never do. */
 export function shareOut(streams: Iterable<Followed>): Followed[][] {
   const groups: Followed[][] = [];
   const open = new Map<string, { readonly group: Followed[]; length: number }>();
   for (const followed of streams) {
-    const { stream } = followed.asked;
-    const view = `${queryOf(resumeOptions(followed))}`;
+    const { stream, match } = followed.asked;
+    const view = `${!followed.place} ${queryOf(optionsOf(followed))}`;
     const length = `${queryOf({ stream })}`.length + 40;
-    const shared = followed.place && open.get(view);
+    const shared = open.get(view);
     if (shared && shared.length + length <= positionsMax) {
       shared.group.push(followed);
       shared.length += length;
@@ -44,7 +50,7 @@ export function shareOut(streams: Iterable<Followed>): Followed[][] {
     }
     const group = [followed];
     groups.push(group);
-    if (followed.place) open.set(view, { group, length: length + view.length });
+    if (match === undefined) open.set(view, { group, length: length + view.length });
   }
   return groups;
 }
@@ -59,10 +65,10 @@ export function placeOf(asked: SubscriptionRequest): Place | undefined {
 }
 
 export function requestOf(group: readonly Followed[], ticket: string | undefined): string {
-  const [first] = group;
-  const { "@type": _, stream, ref, ...start } = first?.asked ?? ({} as SubscriptionRequest);
-  if (start.match !== undefined) return `events?${queryOf({ gap: "event", ticket, ...start })}`;
-  const options = first?.place ? resumeOptions(first) : start;
+  const first = group[0] as Followed;
+  const options = optionsOf(first);
+  if (first.asked.match !== undefined)
+    return `events?${queryOf({ gap: "event", ticket, ...options })}`;
   const query = queryOf({ gap: "event", id: "epoch", ticket, ...options });
   for (const { asked } of group) query.append("stream", topicOf(asked));
   return `events?${query}`;

@@ -2,7 +2,7 @@ import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
 import { type Http, isFromProxy, readChunks, readRefusal } from "./http.js";
-import { hasLostRows } from "./incomplete.js";
+import { addLosses, hasLostRows } from "./incomplete.js";
 import type { LinkEnd, LinkEvents } from "./link.js";
 import { fallbackMs, openingMs, openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
 import { watchdog } from "./timers.js";
@@ -21,6 +21,8 @@ export interface EventStreamsHost extends Omit<LinkEvents, "onReady"> {
   readonly ticket: (() => string | Promise<string>) | undefined;
   /** True if another transport can take over. The first bytes, which a buffering proxy withholds, are then due sooner. */
   readonly canFallBack: boolean;
+  /** The open responses of all connections of the client. */
+  readonly openFeeds: Set<object>;
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
@@ -33,9 +35,11 @@ interface PositionData extends Pick<Subscribed, "incomplete" | "search" | "snaps
 /** One response, and the streams it is about. */
 interface Feed {
   /** As asked for; those that were left since are in `streams` no more. */
-  readonly names: readonly string[];
+  names: readonly string[];
   readonly streams: Map<string, Followed>;
   readonly stop: AbortController;
+  /** True until the first position of a response that has added a connection, instead of replacing one. */
+  isNew: boolean;
   hasReceived?: boolean;
   access?: string;
   retryAfter?: number | undefined;
@@ -44,8 +48,14 @@ interface Feed {
 const gatherEvery = 1000;
 
 /**
- * Subscriptions over server-sent events. Those that stand somewhere share a response, since a browser opens but six
- * connections to a gateway that speaks HTTP/1.1. Any other has its own until it is told its position, and a pattern for good.
+ * With this many open responses, the client spares the last of a browser's six HTTP/1.1 connections. It can have more
+ * than six only if they cannot be combined, and then there is nothing left to spare, or no such limit.
+ */
+const crowdedFeeds = { min: 4, max: 6 };
+
+/**
+ * Subscriptions over server-sent events. Streams that start separately are combined into few responses once they have
+ * their positions. While connections are scarce, they start in turn, and then wait without a response to be combined.
  */
 export class EventStreams {
   readonly #http: Http;
@@ -53,6 +63,9 @@ export class EventStreams {
   readonly #feeds = new Set<Feed>();
   /** Asked for in this turn. */
   readonly #asked = new Map<string, Followed>();
+  #queue: Feed[] = [];
+  /** True if a feed has given up its response until the feeds are combined. */
+  #hasPaused = false;
   #gathering: ReturnType<typeof setTimeout> | undefined;
   readonly #watch = watchdog(() => this.#lose(this.#isReceiving ? silenceTimeout : openingTimeout));
   #timeoutMs = 0;
@@ -66,8 +79,9 @@ export class EventStreams {
     this.leave(topicOf(asked));
     this.#asked.set(topicOf(asked), { asked, place: placeOf(asked) });
     queueMicrotask(() => {
-      this.#openAll(this.#asked.values());
+      const groups = shareOut(this.#asked.values());
       this.#asked.clear();
+      this.#enqueue(groups);
     });
   }
 
@@ -95,6 +109,7 @@ export class EventStreams {
     clearTimeout(this.#gathering);
     this.#watch();
     this.#asked.clear();
+    this.#hasPaused = false;
     for (const feed of this.#feeds) this.#stop(feed);
   }
 
@@ -116,14 +131,50 @@ export class EventStreams {
     this.#host.onEnd({ ...end, mayBeBlocked: !this.#isReceiving });
   }
 
-  #openAll(streams: Iterable<Followed>): void {
-    for (const group of shareOut(streams)) void this.#open(group);
+  get #isCrowded(): boolean {
+    const { size } = this.#host.openFeeds;
+    return size >= crowdedFeeds.min && size <= crowdedFeeds.max;
   }
 
-  async #open(group: readonly Followed[]): Promise<void> {
+  get #isStarting(): boolean {
+    return [...this.#feeds].some((feed) => !feed.hasReceived && this.#host.openFeeds.has(feed));
+  }
+
+  #add(group: readonly Followed[], isNew = false): Feed {
     const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
-    const feed: Feed = { names: [...streams.keys()], streams, stop: new AbortController() };
+    const feed: Feed = { names: [], streams, stop: new AbortController(), isNew };
     this.#feeds.add(feed);
+    return feed;
+  }
+
+  #enqueue(groups: readonly Followed[][]): void {
+    for (const group of groups) this.#queue.push(this.#add(group, true));
+    this.#openQueued();
+  }
+
+  #openQueued(): void {
+    while (this.#queue.length > 0 && !(this.#isCrowded && this.#isStarting)) {
+      const feed = this.#queue.shift() as Feed;
+      if (this.#feeds.has(feed)) void this.#open(feed);
+    }
+    if (this.#hasPaused && !this.#isStarting) this.#gather();
+  }
+
+  #openAll(streams: Iterable<Followed>): void {
+    for (const group of shareOut(streams)) void this.#open(this.#add(group));
+  }
+
+  /** Requests each stream alone, because the response does not say which of them it concerns. */
+  #split(feed: Feed): void {
+    const groups = [...feed.streams.values()].map((followed) => [followed]);
+    this.#stop(feed);
+    this.#enqueue(groups);
+  }
+
+  async #open(feed: Feed): Promise<void> {
+    const group = [...feed.streams.values()];
+    feed.names = [...feed.streams.keys()];
+    this.#host.openFeeds.add(feed);
     this.#updateTimeout();
     // A new response reports only streams that are still stale. For the others, staleness ends at its head.
     for (const followed of group.filter(({ stale }) => stale)) {
@@ -133,7 +184,7 @@ export class EventStreams {
     const { signal } = feed.stop;
     try {
       const ticket = await this.#host.ticket?.();
-      if (signal.aborted) return;
+      signal.throwIfAborted();
       const response = await this.#http.send(this.#http.addresses.base + requestOf(group, ticket), {
         headers: { Accept: "text/event-stream", ...positionOf(group) },
         signal,
@@ -144,15 +195,21 @@ export class EventStreams {
     } catch (error) {
       if (!signal.aborted) this.#lose({ reason: reasonOf(error) });
     }
+    this.#host.openFeeds.delete(feed);
+    this.#openQueued();
     this.#updateTimeout();
   }
 
   #stop(feed: Feed): void {
     this.#feeds.delete(feed);
+    this.#abort(feed);
+  }
+
+  #abort(feed: Feed): void {
+    this.#host.openFeeds.delete(feed);
     feed.stop.abort();
   }
 
-  /** Of several streams one may be to blame, so each is asked for alone. */
   async #refuse(feed: Feed, response: Response): Promise<void> {
     const refusal = await readRefusal(response, 0);
     // The proxy may forbid only event streams. If it also refuses a poll, the subscription fails then.
@@ -163,11 +220,11 @@ export class EventStreams {
       isFromProxy(refusal)
     )
       throw new Error(refusal.detail);
+    if (!this.#feeds.has(feed)) return;
+    if (feed.names.length > 1) return this.#split(feed);
     this.#feeds.delete(feed);
-    for (const followed of feed.streams.values()) {
-      if (feed.names.length > 1) void this.#open([followed]);
-      else this.#host.onMessage({ ...refusal, ref: followed.asked.ref }, 0);
-    }
+    for (const { asked } of feed.streams.values())
+      this.#host.onMessage({ ...refusal, ref: asked.ref }, 0);
   }
 
   async #read(feed: Feed, response: Response): Promise<void> {
@@ -179,9 +236,10 @@ export class EventStreams {
       feed.hasReceived ||= blocks.some(({ data }) => data); // A proxy may respond with a page of its own.
       this.#updateTimeout(true);
       this.#host.onAlive();
-      for (const block of blocks) this.#take(feed, block);
+      for (const block of blocks) if (this.#feeds.has(feed)) this.#take(feed, block);
+      this.#openQueued();
     }
-    if (this.#feeds.has(feed))
+    if (!feed.stop.signal.aborted)
       this.#lose({ reason: "the SSE connection ended", retryAfter: feed.retryAfter });
   }
 
@@ -235,21 +293,40 @@ export class EventStreams {
   }
 
   #move(feed: Feed, id: string, data: PositionData): void {
-    const { head, heads } = data;
+    const isStart = [...feed.streams.values()].some(({ place }) => !place);
     feed.retryAfter = undefined;
+    if (isStart && feed.names.length > 1 && (data.search || addLosses(undefined, data))) {
+      this.#split(feed);
+      return;
+    }
     for (const [stream, place] of readId(id, feed.names)) {
       const followed = feed.streams.get(stream);
-      if (!followed) continue;
-      const { from, latestThrough = from === "latest" ? 0 : undefined } = followed.asked;
-      // An ID marks a table only during the first phase, but the next request must always do so.
-      followed.place = { latestThrough, ...place };
-      if (!followed.isAccepted || followed.head !== undefined)
-        followed.head = heads?.[stream] ?? head ?? followed.head ?? 0;
-      if (followed.isAccepted)
-        this.#host.onMessage({ "@type": "Position", stream, cursor: place.cursor }, 0);
-      else this.#accept(followed, place, data);
-      this.#tellIfLive(followed);
+      if (followed) this.#moveTo(followed, place, data);
     }
+    if (feed.isNew && this.#feeds.size > 1) this.#combineSoon(feed);
+    feed.isNew = false;
+  }
+
+  #combineSoon(feed: Feed): void {
+    if (this.#isCrowded) {
+      this.#abort(feed);
+      this.#hasPaused = true;
+    }
+    this.#gatherSoon();
+  }
+
+  #moveTo(followed: Followed, place: Place, data: PositionData): void {
+    const { head, heads } = data;
+    const stream = topicOf(followed.asked);
+    const { from, latestThrough = from === "latest" ? 0 : undefined } = followed.asked;
+    // An ID marks a table only during the first phase, but the next request must always do so.
+    followed.place = { latestThrough, ...place };
+    if (!followed.isAccepted || followed.head !== undefined)
+      followed.head = heads?.[stream] ?? head ?? followed.head ?? 0;
+    if (followed.isAccepted)
+      this.#host.onMessage({ "@type": "Position", stream, cursor: place.cursor }, 0);
+    else this.#accept(followed, place, data);
+    this.#tellIfLive(followed);
   }
 
   /** The reasons are those of all streams of the response, but streams that share one have the same losses. */
@@ -264,7 +341,6 @@ export class EventStreams {
     followed.hasLostRows = hasLostRows(notice);
     this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...notice, ...log }, 0);
     if (followed.stale) this.#tellStale(followed);
-    if (this.#feeds.size > 1) this.#gatherSoon();
   }
 
   /** The response ends with it, so the other streams go on in another one. */
@@ -298,20 +374,25 @@ export class EventStreams {
         ...log,
         ...viewOf(followed.asked),
       } as SubscriptionRequest;
-      void this.#open([{ ...followed, asked, place: undefined }]);
+      this.#queue.push(this.#add([{ ...followed, asked, place: undefined }], true));
     }
     this.#feeds.delete(feed);
   }
 
   #gatherSoon(): void {
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = undefined;
-      const settled = [...this.#feeds].filter(({ streams }) =>
-        [...streams.values()].every(({ isAccepted, place }) => isAccepted && place),
-      );
-      for (const feed of settled) this.#stop(feed);
-      this.#openAll(settled.flatMap(({ streams }) => [...streams.values()]));
-    }, gatherEvery);
+    this.#gathering ??= setTimeout(() => this.#gather(), gatherEvery);
+  }
+
+  #gather(): void {
+    clearTimeout(this.#gathering);
+    this.#gathering = undefined;
+    this.#hasPaused = false;
+    const settled = [...this.#feeds].filter(
+      ({ streams, isNew }) =>
+        !isNew && [...streams.values()].every(({ isAccepted, place }) => isAccepted && place),
+    );
+    for (const feed of settled) this.#stop(feed);
+    this.#openAll(settled.flatMap(({ streams }) => [...streams.values()]));
   }
 
   #tellIfLive(followed: Followed): void {

@@ -31,6 +31,7 @@ export function settingsOf(options: InternalOptions, host: CredentialsHost): Set
     credentials,
     onRefused,
     ticket,
+    openFeeds: new Set(),
     retry: backoffOf(options),
   };
 }

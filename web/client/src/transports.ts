@@ -17,7 +17,7 @@ export type Transport = "shared" | "websocket" | "sse" | "polling";
 export const usesHttp = (transport?: Transport): transport is "sse" | "polling" =>
   transport === "sse" || transport === "polling";
 
-export interface Settings extends HttpSettings, Pick<HttpLinkHost, "ticket"> {
+export interface Settings extends HttpSettings, Pick<HttpLinkHost, "ticket" | "openFeeds"> {
   /** In the order of preference. */
   readonly transports: readonly Transport[];
   /** The transport that last worked for any connection of the client. */
@@ -33,15 +33,19 @@ export interface Settings extends HttpSettings, Pick<HttpLinkHost, "ticket"> {
 
 /** Obtains the credentials of a link. The caller sends `token` when the link is ready. */
 export async function prepareLink(transport: Transport, settings: Settings) {
-  const { addresses, credentials, ticket, Socket } = settings;
+  const { addresses, credentials, ticket, openFeeds, Socket } = settings;
   const token = await credentials.current();
   const query =
     transport === "websocket" && ticket ? `?ticket=${encodeURIComponent(await ticket())}` : "";
-  const open = (host: Omit<HttpLinkHost, "ticket">): Link => {
+  const open = (host: Omit<HttpLinkHost, "ticket" | "openFeeds">): Link => {
     if (transport === "shared")
       return openSharedLink(`${addresses.base}streamld/worker.js`, settings.workerName, host);
     if (usesHttp(transport) || !Socket)
-      return new HttpLink(new Http(settings), transport === "polling", { ...host, ticket });
+      return new HttpLink(new Http(settings), transport === "polling", {
+        ...host,
+        ticket,
+        openFeeds,
+      });
     const url = addresses.find("websocket-replication").replace(/^http/, "ws");
     return openWebSocket(url + query, Socket, settings.parse, host);
   };
