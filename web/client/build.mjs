@@ -28,16 +28,20 @@ export async function buildClient() {
 }
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
-const internalProperties =
-  /^(subscriptions|requests|addresses|allowance|progress|is(Answered|Accepted)|wasAccepted|tokenCalls|sentWith|lastTransport|mayBeBlocked|canFallBack|newerThan|forgetPresence)$/;
+const internalProperties = `
+  addresses allowance canFallBack canRenew delayMs forgetNames forgetPresence hasReceived interrupt isAccepted
+  isAnswered isBehind isMerged lacksEpoch lastTransport mayBeBlocked mayLoadInBulk newerThan nextRef nextStart onLoad
+  openFeeds progress readers requests restart sentWith subject subscriptions tokenCalls topic upstream usesHttp
+  wasAccepted`;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {
+  const regex = new RegExp(`^(${internalProperties.trim().split(/\s+/).join("|")})$`);
   const { code, map } = await minify(readFileSync(path, "utf8"), {
     module: true,
     ecma: 2020,
     compress: { inline: 1, sequences: false },
-    mangle: { properties: { regex: internalProperties, builtins: true } },
+    mangle: { properties: { regex, builtins: true } },
     sourceMap: { content: readFileSync(`${path}.map`, "utf8"), url: "index.js.map" },
   });
   writeFileSync(path, code);

@@ -18,10 +18,12 @@ for (const name of [
   ...entryPoints,
   "client",
   "errors",
+  "page_client",
   "row_id",
   "stream_name",
   "tanstack",
   "types",
+  "watch",
   "written",
 ])
   copyTypes(name);

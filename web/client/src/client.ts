@@ -8,6 +8,7 @@ import { readEvents, readMatching } from "./pages.js";
 import { PatternReader } from "./pattern_reader.js";
 import { publishMany } from "./publish_many.js";
 import type { Carrier, Reader } from "./reader.js";
+import type { RenewalSource } from "./renewals.js";
 import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
@@ -51,7 +52,8 @@ export function createClient<Streams extends object = AnyStreams>(
   return new StreamldClient(options) as Client as Required<Client<Streams>>;
 }
 
-class StreamldClient implements Required<Client>, Carrier {
+class StreamldClient implements Required<Client>, Carrier, RenewalSource {
+  readonly renewalListeners = new Set<() => void>();
   readonly #settings: Settings;
   readonly #connections: ConnectionSet;
   readonly #main: Connection;
@@ -201,7 +203,12 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   async renewToken(): Promise<void> {
-    await this.#settings.credentials.newerThan();
+    const { credentials } = this.#settings;
+    credentials.forgetNames(); // They may be those of the previous user.
+    await credentials.newerThan();
+    if (!credentials.canRenew) return;
+    for (const listener of [...this.renewalListeners])
+      if (this.renewalListeners.delete(listener)) callOut(listener, undefined);
   }
 
   /** That of the first connection with something to do; there is seldom another. */
@@ -266,6 +273,9 @@ class StreamldClient implements Required<Client>, Carrier {
         if (next.text === token.text) throw error;
         return attempt(next);
       });
+    } catch (error) {
+      credentials.forgetNames(names);
+      throw error;
     } finally {
       this.#calls.delete(names);
     }

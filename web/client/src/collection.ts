@@ -2,10 +2,11 @@
 
 import { ExternalStore } from "./external_store.js";
 import { withStale } from "./incomplete.js";
+import { pageClient } from "./page_client.js";
 import { locateRow } from "./row_id.js";
-import { pageClient } from "./store.js";
-import { Mirror, type TimedRow } from "./tables/mirror.js";
+import type { TimedRow } from "./tables/mirror.js";
 import { type RowChange, RowSnapshots } from "./tables/row_snapshots.js";
+import { TableHandle } from "./tables/shared_table.js";
 import type {
   CollectionClient,
   EndReason,
@@ -106,6 +107,9 @@ export function createStreamCollection<Row = unknown>(
 /** With more pending changes than this, listeners hear of their results once per frame. */
 const immediateResultsMax = 16;
 
+const payloadOf = <Row>({ payload }: TimedRow<Row>): Row => payload;
+const timeOf = ({ createdAtMs }: TimedRow<unknown>): number | undefined => createdAtMs;
+
 class Collection<Row>
   extends ExternalStore<CollectionView<Row>, CollectionClient>
   implements StreamCollection<Row>
@@ -114,7 +118,7 @@ class Collection<Row>
   readonly #options: CollectionOptions;
   /** Oldest first. */
   readonly #changes = new Set<RowChange<TimedRow<Row>>>();
-  #mirror: Mirror<Row> | undefined;
+  #handle: TableHandle<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
   #stored: RowSnapshots<TimedRow<Row>> | undefined;
   #losses: Incomplete;
@@ -158,7 +162,7 @@ class Collection<Row>
     try {
       if (write) await write();
       const written = await (published ?? locateWrite(this.client, stream, signal));
-      await this.#mirror?.reach(written);
+      await this.#handle?.reach(written);
       // An earlier change of the row can take longer, and must not become visible again.
       for (const earlier of this.#changes)
         if (this.#changes.has(change) && earlier.key === id) this.#changes.delete(earlier);
@@ -175,32 +179,32 @@ class Collection<Row>
   }
 
   protected clear(): void {
+    this.stop();
     this.#stored = this.#losses = undefined;
     this.#changes.clear();
     this.view = this.#look();
   }
 
   protected stop(): void {
-    this.#mirror?.close();
+    this.#handle?.close();
+    this.notifySoon();
   }
 
   protected start(): void {
-    if (this.#mirror && this.#mirror.state !== "closed") return;
+    if (this.#handle && this.#handle.state !== "closed") return;
     const onError = (error: unknown) => {
       this.#error = error as Error;
+      this.reopenIfRefused(error);
       this.notifySoon();
     };
-    if (this.#mirror) this.notifySoon();
+    if (this.#handle) this.stop();
     this.#error = undefined;
     try {
       this.readBy = this.client;
-      this.#mirror = new Mirror<Row>(this.readBy, this.#source, this.#options, {
-        onChanges: (changes) => {
-          const rows = this.#mirror?.rows;
-          this.#losses = this.#mirror?.losses;
-          if (rows === this.#stored?.table)
-            this.#stored?.record(changes.map(({ key }) => ({ key, after: rows?.get(key) })));
-          else this.#stored = rows && new RowSnapshots(rows);
+      this.#handle = new TableHandle<Row>(this.readBy, this.#source, this.#options, {
+        onChanges: () => {
+          this.#stored = this.#handle?.table?.snapshots;
+          this.#losses = this.#handle?.table?.mirror.losses;
           this.notifySoon();
         },
         onState: () => this.notifySoon(),
@@ -217,28 +221,21 @@ class Collection<Row>
 
   #look(previous?: CollectionView<Row>): CollectionView<Row> {
     const changes = [...this.#changes];
-    const buildColumn = (this.#stored ?? new RowSnapshots<TimedRow<Row>>(new Map())).take(changes);
-    let rows: Map<string, Row> | undefined;
-    let updatedAtMs: Map<string, number> | undefined;
+    const column = (this.#stored ?? new RowSnapshots<TimedRow<Row>>(new Map())).take(changes);
     let pending: Set<string> | undefined;
     const error = this.#error;
-    const {
-      state = error ? "closed" : "connecting",
-      hasEnded = false,
-      stale = false,
-      endReason,
-    } = this.#mirror ?? {};
+    const state = this.#handle?.state ?? (error ? "closed" : "connecting");
+    const status = this.#handle?.table?.mirror ?? (state === "closed" ? previous : undefined);
+    const { hasEnded = false, stale = false, endReason } = status ?? {};
     // Stale rows remain visible while a new subscription catches up.
     const isStale = stale || (state !== "live" && previous?.stale === true);
     const incomplete = withStale(this.#losses, isStale);
     return {
       get rows() {
-        rows ??= buildColumn((row) => row.payload);
-        return rows;
+        return column(payloadOf<Row>);
       },
       get updatedAtMs() {
-        updatedAtMs ??= buildColumn((row) => row.createdAtMs);
-        return updatedAtMs;
+        return column(timeOf);
       },
       get pending() {
         pending ??= new Set(changes.map(({ key }) => key));

@@ -6,6 +6,8 @@ const renewalMargin = 30_000;
 const tokenTimeout = 30_000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
+/** `authorize` also receives this many recent names, so that a page which alternates between them keeps its token. */
+const recentNamesMax = 16;
 
 export interface Token {
   readonly text: string | undefined;
@@ -40,6 +42,8 @@ export class Credentials {
   #running: (Pick<Token, "names"> & { readonly result: Promise<Token> }) | undefined;
   #next: Promise<Token> | undefined;
   #previous: Token | undefined;
+  /** The names of the last call of `authorize`. Those that were still in use come last. */
+  #recent: readonly string[] = [];
 
   constructor(options: Pick<ClientOptions, "token" | "authorize">, host: CredentialsHost) {
     const source = options.authorize ?? options.token;
@@ -71,6 +75,12 @@ export class Credentials {
   /** Forgets a token that the gateway has rejected, unless it has been replaced or cannot be. */
   discard(token: Token | undefined): void {
     if (this.canRenew && token === this.token) this.token = undefined;
+    this.forgetNames();
+  }
+
+  /** Omits these names from later calls of `authorize` unless they are in use. By default, that applies to all names. */
+  forgetNames(names?: readonly string[]): void {
+    this.#recent = names ? this.#recent.filter((name) => !names.includes(name)) : [];
   }
 
   #call(): Promise<Token> {
@@ -78,21 +88,30 @@ export class Credentials {
     this.#next = undefined;
     this.#host.closed.throwIfAborted();
     const call = ++this.calls;
-    const names = authorize && new Set(this.#host.names().sort());
-    const result = fetchToken(names ? () => authorize([...names]) : token)
+    const names = authorize && this.#nextNames();
+    const result = fetchToken(names ? () => authorize([...names].sort()) : token)
       .finally(() => {
         this.#running = undefined;
       })
       .then((text) => {
         this.#host.closed.throwIfAborted();
         const fetched = { text, call, names };
+        if (!text || endsSession(fetched, this.#previous)) this.forgetNames();
         this.token = fetched;
         this.#host.onToken(fetched, this.#previous);
         this.#previous = fetched;
         return fetched;
       });
+    result.catch(() => this.forgetNames()); // The backend may have rejected one of them.
     this.#running = { names, result };
     return result;
+  }
+
+  #nextNames(): Set<string> {
+    const used = new Set(this.#host.names());
+    const unused = this.#recent.filter((name) => !used.has(name));
+    this.#recent = [...unused.slice(-recentNamesMax), ...used];
+    return new Set(this.#recent);
   }
 }
 
@@ -125,6 +144,11 @@ export function identityOf(token: string | undefined): string | undefined {
   const claims = claimsOf(token);
   return claims ? ` ${claims.sub}` : token; // No token contains a space.
 }
+
+/** True for a logout and for another user's JWT, but not for a login or the rotation of a static token. */
+export const endsSession = (token: Token, previous = token): boolean =>
+  identityOf(token.text) !== identityOf(previous.text) &&
+  (!token.text || !!claimsOf(previous.text));
 
 /** Returns undefined if the token is not a JWT. */
 export function claimsOf(token = ""): { exp?: unknown; sub?: unknown } | undefined {

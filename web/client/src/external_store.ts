@@ -1,13 +1,15 @@
 // What lists and tables have in common: the store interface of React's useSyncExternalStore, Svelte and Vue.
 
 import { callOut } from "./callout.js";
+import { reopenAfterRenewal } from "./renewals.js";
+import type { Cancel } from "./timers.js";
 
 /** Listeners are called at most once per frame. */
 const notifyIntervalMs = 16;
 /** A subscription outlasts its last listener by this time, because frameworks often add the next one at once. */
 const lingerMs = 1000;
 
-export abstract class ExternalStore<View, Client> {
+export abstract class ExternalStore<View, Client extends object | undefined> {
   protected abstract view: View;
   protected abstract readonly client: Client;
   /** The client that has read the view's data. */
@@ -15,6 +17,7 @@ export abstract class ExternalStore<View, Client> {
   readonly #listeners = new Set<() => void>();
   #notifyTimer: ReturnType<typeof setTimeout> | undefined;
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
+  #cancelReopening: Cancel | undefined;
 
   // The public methods are bound, because frameworks call them without the object.
 
@@ -29,11 +32,13 @@ export abstract class ExternalStore<View, Client> {
     this.#listeners.add(notify);
     clearTimeout(this.#lingerTimer);
     this.#forgetPreviousUser();
+    this.#cancelReopening?.(); // A new listener also makes another attempt.
     this.start();
     notify();
     return () => {
-      if (this.#listeners.delete(notify) && this.#listeners.size === 0)
-        this.#lingerTimer = setTimeout(() => this.stop(), lingerMs);
+      if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
+      this.#cancelReopening?.();
+      this.#lingerTimer = setTimeout(() => this.stop(), lingerMs);
     };
   };
 
@@ -43,6 +48,17 @@ export abstract class ExternalStore<View, Client> {
   /** Drops all data, and updates the view. */
   protected abstract clear(): void;
   protected abstract nextView(): View;
+
+  /** If this error, which has ended the subscription, is a refusal, the next renewal of the token opens it again. */
+  protected reopenIfRefused(error: unknown): void {
+    if (this.#listeners.size === 0) return;
+    this.#cancelReopening?.();
+    this.#cancelReopening = reopenAfterRenewal(this.readBy, error, () => {
+      this.clear(); // The data may be out of date, or another user's.
+      this.start();
+      this.notify();
+    });
+  }
 
   protected notifySoon(): void {
     this.#notifyTimer ??= setTimeout(() => this.notify(), notifyIntervalMs);

@@ -45,6 +45,8 @@ export interface LinkEvents {
 
 /** A subscription or write that has been refused. */
 export interface Operation extends Pick<Circumstances, "isSubscription" | "wasAccepted" | "ageMs"> {
+  /** The stream or pattern. */
+  readonly name: string;
   readonly sentWith: Token;
   /** The number of calls of the token function that had started when the operation began. */
   readonly tokenCalls: number;

@@ -1,4 +1,4 @@
-import { callOut, deferred, report } from "./callout.js";
+import { callOut, type Deferred, deferred, report } from "./callout.js";
 import { addLosses, hasLostRows, withStale } from "./incomplete.js";
 import type { LocalFilter } from "./local_filter.js";
 import {
@@ -94,6 +94,7 @@ export abstract class Reader<Position = unknown> {
   readonly #over = deferred<void>();
   readonly #started = deferred<void>();
   #hold: Promise<void> | undefined;
+  #caughtUp: Deferred<void> | undefined;
   #begunAt = Date.now();
   #gap: GapSignal | undefined;
   #losses: Incomplete;
@@ -174,6 +175,17 @@ export abstract class Reader<Position = unknown> {
     this.#carrier.enter(this);
   }
 
+  /**
+   * Resolves when the subscription has caught up, or has ended. A live one first sends a new request, so the gateway
+   * checks the current token, and delivers everything that was stored before this call.
+   */
+  async catchUp(): Promise<void> {
+    if (this.state === "closed") return;
+    this.#caughtUp ??= deferred();
+    if (this.state === "live") this.upstream?.restart();
+    await this.#caughtUp?.promise;
+  }
+
   get nextStart(): Start {
     const start = nextStart(this.progress, Date.now() - this.#begunAt);
     const isLoading = firstPart(this.progress.cursor ?? 0, start.latestThrough);
@@ -226,7 +238,8 @@ export abstract class Reader<Position = unknown> {
       this.#updateIncomplete(addLosses(this.#losses, news));
     if (!this.isAccepted) return;
     if (type === "Staleness") this.#signaledStale = news.stale;
-    else if (type !== "CaughtUp") return;
+    else if (type === "CaughtUp") this.#endCatchUp();
+    else return;
     if (this.#endsStale === this.#signaledStale) return;
     this.#endsStale = this.#signaledStale;
     const tell = () => {
@@ -334,6 +347,11 @@ export abstract class Reader<Position = unknown> {
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
+  #endCatchUp(): void {
+    this.#caughtUp?.resolve();
+    this.#caughtUp = undefined;
+  }
+
   #updateIncomplete(losses: Incomplete): void {
     this.#losses = losses;
     const incomplete = withStale(losses, this.stale);
@@ -386,6 +404,7 @@ export abstract class Reader<Position = unknown> {
     this.move(stop(this.progress, "closed"));
     if (error === undefined) this.#over.resolve();
     else this.#over.reject(error);
+    this.#endCatchUp();
     this.#wake();
   }
 

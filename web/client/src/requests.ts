@@ -174,6 +174,7 @@ export class Requests {
     if (!pending?.sentWith) return;
     pending.isSetAside = !isFromProxy(refusal) && judgeFailure(refusal.type, {}) === "retry";
     this.#channel.recover(refusal, {
+      name: nameOf(pending.request),
       sentWith: pending.sentWith,
       tokenCalls: pending.tokenCalls,
       ageMs: Date.now() - pending.begunAt,

@@ -3,7 +3,7 @@
 import { parseDuration } from "./duration.js";
 import { ExternalStore } from "./external_store.js";
 import { addLosses, withStale } from "./incomplete.js";
-import { createClient } from "./index.js";
+import { pageClient } from "./page_client.js";
 import type {
   Client,
   EndReason,
@@ -18,6 +18,9 @@ import type {
   SubscriptionState,
   ViewOptions,
 } from "./types.js";
+
+export * from "./watch.js";
+export { pageClient };
 
 /** The state of a stream store. A view is immutable: each change creates a new one. */
 export interface StreamView<Payload = unknown> {
@@ -82,24 +85,6 @@ export interface StreamStore<Payload = unknown> {
   loadOlder(): Promise<void>;
   /** Publishes an event to the stream. The event appears in the list when the gateway delivers it. */
   publish(payload: Payload, options?: PublishOptions): Promise<Published>;
-}
-
-// The gateway's collection.js has its own copy of this code, so the copies keep the client on `createClient`.
-const pageClientKey = Symbol.for("streamld.pageClient");
-const shared = createClient as { [pageClientKey]?: Required<Client> };
-
-/**
- * Returns the default client, which stores, collections and hooks use if they have no `client` option. Close it when
- * the user logs in or out without a page load. The next call then returns a new client.
- */
-export function pageClient(): Required<Client> {
-  let client = shared[pageClientKey];
-  if (!client || client.status.state === "closed") {
-    client?.close(); // A rejected cookie may have closed only one of its connections.
-    client = createClient();
-    shared[pageClientKey] = client;
-  }
-  return client;
 }
 
 /** Creates a list of a stream's newest events that stays up to date. */
@@ -222,7 +207,10 @@ class Store<Payload>
         },
       });
       this.#subscription = subscription;
-      subscription.closed.catch((error) => this.#setError(error));
+      subscription.closed.catch((error) => {
+        this.#setError(error);
+        this.reopenIfRefused(error);
+      });
     } catch (error) {
       this.#setError(error);
     }

@@ -3,9 +3,12 @@
 
 import { callOut, report } from "./callout.js";
 import { withStale } from "./incomplete.js";
+import { pageClient } from "./page_client.js";
+import { reopenAfterRenewal } from "./renewals.js";
 import { locateRow, nameOf } from "./row_id.js";
-import { pageClient } from "./store.js";
-import { type Change, Mirror } from "./tables/mirror.js";
+import type { Change } from "./tables/mirror.js";
+import { TableHandle } from "./tables/shared_table.js";
+import type { Cancel } from "./timers.js";
 import type { CollectionClient, Incomplete, TableOptions, TableSource } from "./types.js";
 import { locateWrite } from "./written.js";
 
@@ -75,10 +78,11 @@ export function streamCollectionOptions<Row extends object, Key extends string |
 ): TanStackConfig<Row, Key> {
   const { stream, getKey } = options;
   const client = () => options.client ?? pageClient();
-  let mirror: Mirror<Row> | undefined;
+  let handle: TableHandle<Row> | undefined;
   let incomplete: Incomplete;
 
   const updateIncomplete = () => {
+    const mirror = handle?.table?.mirror;
     // Stale rows remain visible while a new subscription catches up.
     const isStale = mirror?.stale || (mirror?.state !== "live" && incomplete?.includes("stale"));
     const current = withStale(mirror?.losses, isStale);
@@ -89,21 +93,41 @@ export function streamCollectionOptions<Row extends object, Key extends string |
 
   const sync = (to: Sync<Row>) => {
     let isReady = false;
-    const opened = new Mirror<Row>(client(), stream, options, {
-      onChanges(changes) {
-        updateIncomplete();
-        to.begin();
-        for (const change of changes) write(to, change, options);
-        to.commit();
-        if (!isReady) to.markReady();
-        isReady = true;
-      },
-      onState: updateIncomplete,
-      onError: (error) =>
-        to.markError && !isReady ? to.markError(error) : report(nameOf(stream), error),
-    });
-    mirror = opened;
-    return () => opened.close();
+    let opened: TableHandle<Row>;
+    let cancelReopening: Cancel | undefined;
+    const apply = (changes: readonly Change<Row>[]) => {
+      to.begin();
+      for (const change of changes) write(to, change, options);
+      to.commit();
+    };
+    const open = () => {
+      const reader = client();
+      handle = opened = new TableHandle<Row>(reader, stream, options, {
+        onChanges(changes) {
+          updateIncomplete();
+          apply(changes);
+          if (!isReady) to.markReady();
+          isReady = true;
+        },
+        onState: updateIncomplete,
+        onError(error) {
+          cancelReopening = reopenAfterRenewal(reader, error, reopen);
+          if (to.markError && !isReady) to.markError(error);
+          else report(nameOf(stream), error);
+        },
+      });
+    };
+    const reopen = () => {
+      const rows = [...(opened.table?.mirror.rows ?? [])];
+      opened.close();
+      open();
+      apply(rows.map(([key, { payload }]) => ({ key, before: payload, after: undefined })));
+    };
+    open();
+    return () => {
+      cancelReopening?.();
+      opened.close();
+    };
   };
 
   const store = async ({ type, key: id, modified }: Mutation<Row>) => {
@@ -111,13 +135,13 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     const published = await (type === "delete"
       ? client().deleteKey(name, key)
       : client().publish(name, modified, { key }));
-    await mirror?.reach(published);
+    await handle?.reach(published);
   };
   const save = async (transaction: Transaction<Mutation<Row>>) => {
     const names = new Set(transaction.mutations.map(({ key }) => locateRow(stream, `${key}`)[0]));
     await options.write?.(transaction as Transaction<DetailedMutation<Row, Key>>);
     await Promise.all(
-      [...names].map(async (name) => mirror?.reach(await locateWrite(client(), name))),
+      [...names].map(async (name) => handle?.reach(await locateWrite(client(), name))),
     );
   };
   const persist: Persist<Row> = async ({ transaction }) => {

@@ -509,7 +509,8 @@ export interface ClientOptions {
   readonly token?: string | (() => string | null | undefined | Promise<string | null | undefined>);
   /**
    * An alternative to `token`: a function that returns a token for those of the given streams and patterns that the
-   * user may use. The client also calls it before it uses a name that the previous call did not include.
+   * user may use. The client also calls it before it uses a name that the previous call did not include. The names
+   * are those in use, and up to 16 recent ones.
    */
   readonly authorize?: (
     names: string[],
@@ -549,7 +550,7 @@ export type AnyStreams = Record<string, unknown>;
  * only the stream `orders`.
  *
  * The object that `createClient` returns has every method. Your own implementation of this interface, such as a test
- * double, may omit the optional ones.
+ * double, may omit the optional ones. Use `Required<Client>` as the type of a variable that holds a real client.
  */
 export interface Client<Streams extends object = AnyStreams> {
   /**
@@ -647,7 +648,8 @@ export interface Client<Streams extends object = AnyStreams> {
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
   /**
    * Calls the `token` or `authorize` function, and gives the result to all connections. If the function fails, the
-   * promise rejects, and the current token stays. Without such a function, the method does nothing.
+   * promise rejects, and the current token stays. Without such a function, the method does nothing. Afterwards, the
+   * lists, collections and charts that the gateway has refused try again.
    */
   renewToken?(): Promise<void>;
   /** Ends all subscriptions and rejects pending publishes. The client cannot be used afterwards. */

@@ -4,8 +4,9 @@ import { retryDelay } from "../backoff.js";
 import { unreachable } from "../errors.js";
 import type { StreamldError } from "../index.js";
 import type { EventPage } from "../records.js";
+import { reopenAfterRenewal } from "../renewals.js";
 import type { StreamReaderOptions } from "../stream_reader.js";
-import { watchdog } from "../timers.js";
+import { type Cancel, watchdog } from "../timers.js";
 import type { StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";
@@ -50,6 +51,7 @@ export class Feed {
   readonly #changed: () => void;
   /** Ends one load and its subscription. */
   #attempt = new AbortController();
+  #cancelReopening: Cancel | undefined;
   #failures = 0;
   #received = 0;
   #loadedAt = 0;
@@ -80,6 +82,7 @@ export class Feed {
 
   close(): void {
     this.#attempt.abort();
+    this.#cancelReopening?.();
   }
 
   /** Loads again after the browser's clock has been set or the machine has slept, because the offset is then unknown. */
@@ -228,6 +231,11 @@ export class Feed {
     const maximum = this.state === "missing" ? 3000 : 15_000;
     if (this.state !== "stopped")
       this.#start(retryDelay(this.#failures++, { minimum: 500, maximum }, Math.random()));
+    this.#cancelReopening = reopenAfterRenewal(this.#access.client, error, () => {
+      this.table = undefined;
+      this.#start(0);
+      this.#setState("loading");
+    });
   }
 
   #setState(state: Feed["state"]): void {

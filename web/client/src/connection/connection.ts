@@ -1,5 +1,5 @@
 import { retryDelay } from "../backoff.js";
-import { claimsOf, identityOf, renewalDelay, type Token } from "../credentials.js";
+import { endsSession, identityOf, renewalDelay, type Token } from "../credentials.js";
 import { explain, StreamldError } from "../errors.js";
 import { isFromProxy } from "../http.js";
 import type { Link, LinkEnd } from "../link.js";
@@ -81,8 +81,7 @@ export class Connection {
    */
   setToken(token: Token, previous = token): void {
     if (identityOf(token.text) !== identityOf(previous.text)) {
-      // Presence ends with its user, but survives a login and the rotation of a static token.
-      if (!token.text || claimsOf(previous.text)) this.requests.forgetPresence();
+      if (endsSession(token, previous)) this.requests.forgetPresence();
       this.#lose({ reason: "the token changed" });
       this.wake();
     } else if (this.#traffic.token) {

@@ -94,7 +94,9 @@ export class Traffic implements SubscriptionChannel {
   async recover({ type, detail, errors }: Refusal, operation: Operation): Promise<void> {
     const { link } = this;
     const { credentials, lastTransport } = this.#settings;
-    const { sentWith, tokenCalls, failures, repeat, fail } = operation;
+    const { name, sentWith, tokenCalls, failures, repeat, fail } = operation;
+    // The link has had several tokens since the request, and the refusal can concern any of them.
+    if (type === "forbidden" && sentWith !== this.token) return repeat();
     const verdict = judgeFailure(type, {
       ...operation,
       hasReachedGateway: !!lastTransport,
@@ -107,6 +109,7 @@ export class Traffic implements SubscriptionChannel {
       if (link !== this.link) return;
       if (token.text !== sentWith.text) return repeat();
     }
+    credentials.forgetNames([name]);
     fail(new StreamldError(type, detail, errors));
   }
 

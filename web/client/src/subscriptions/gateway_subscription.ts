@@ -259,8 +259,9 @@ export class GatewaySubscription implements Upstream {
   #refuse(refusal: Refusal): void {
     const { type, ref } = refusal;
     const { readers } = this;
+    const [reader] = readers;
     const sentWith = this.#token;
-    if (!sentWith) return;
+    if (!reader || !sentWith) return;
     const isFinal = judgeFailure(type, { hasReachedGateway: true }) === "fail";
     if (isFinal && this.isMerged && /^(invalid|http)-/.test(type)) {
       // An earlier gateway can reject a list of keys, and a proxy can reject a long URL.
@@ -275,6 +276,7 @@ export class GatewaySubscription implements Upstream {
     const repeat = () => ref === this.#ref && this.restart();
     if (isFromProxy(refusal)) this.#stall();
     this.#channel.recover(refusal, {
+      name: reader.name,
       isSubscription: true,
       wasAccepted: readers.some((reader) => reader.wasAccepted),
       sentWith,

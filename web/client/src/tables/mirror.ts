@@ -1,6 +1,7 @@
 // The newest payload of each key of a stream or pattern, kept current: what both kinds of collection are built on.
 
 import { addLosses } from "../incomplete.js";
+import type { Reader } from "../reader.js";
 import { locateRow, rowId } from "../row_id.js";
 import type {
   CollectionClient,
@@ -42,7 +43,7 @@ interface Waiter {
   readonly stream: string;
   readonly sequence: number;
   readonly resolve: () => void;
-  /** The subscription restarted after this write, so the rows reflect the write once it is live. */
+  /** The subscription was requested again after this write, so the rows reflect the write once it is live. */
   isCovered?: boolean;
 }
 
@@ -61,11 +62,14 @@ export class Mirror<Row> {
   readonly #waiters = new Set<Waiter>();
   /** The newest sequence number received from each stream of a pattern. */
   readonly #cursors = new Map<string, number>();
-  #subscription: Subscription<Row> | PatternSubscription<Row>;
+  /** The subscription of a client of the application's own making lacks `catchUp`. */
+  readonly #subscription: (Subscription<Row> | PatternSubscription<Row>) &
+    Partial<Pick<Reader, "catchUp">>;
   /** What will replace the rows when it is whole. */
   #draft: Map<string, TimedRow<Row>> | undefined = new Map();
   #echoTimer: ReturnType<typeof setTimeout> | undefined;
-  #isRestarting = false;
+  #runningSync: Promise<void> | undefined;
+  #nextSync: Promise<void> | undefined;
 
   constructor(
     client: CollectionClient,
@@ -77,7 +81,7 @@ export class Mirror<Row> {
     this.#source = source;
     this.#view = viewOf(options);
     this.#watcher = watcher;
-    this.#subscription = this.#subscribe({ from: "latest" });
+    this.#subscription = this.#subscribe();
   }
 
   get state(): SubscriptionState {
@@ -109,20 +113,33 @@ export class Mirror<Row> {
     });
   }
 
+  get canSync(): boolean {
+    return !!this.#subscription.catchUp && this.state !== "closed";
+  }
+
+  /** Resolves when the subscription has caught up with the current token, or has ended. Calls share their requests. */
+  sync(): Promise<void> {
+    this.#nextSync ??= Promise.resolve(this.#runningSync).then(() => {
+      this.#nextSync = undefined;
+      this.#runningSync = this.#subscription.catchUp?.();
+      return this.#runningSync;
+    });
+    return this.#nextSync;
+  }
+
   close(): void {
     this.#subscription.close();
   }
 
-  #subscribe(start: object) {
+  #subscribe() {
     const options = {
-      ...start,
+      from: "latest" as const,
       ...this.#view,
       gap: "latest" as const,
       onEvent: (event: StreamEvent<Row>) => this.#take(event),
       onGap: (gap: Gap) => this.#handleGap(gap),
       onStale: () => this.#watcher.onState?.(),
       onState: (state: SubscriptionState) => {
-        if (this.#isRestarting) return;
         if (state === "live" || this.hasEnded) this.#adoptDraft();
         this.#release();
         this.#watcher.onState?.();
@@ -138,20 +155,14 @@ export class Mirror<Row> {
     return subscription;
   }
 
-  /** Resumes from the current position. Catching up shows that a write whose event has not arrived was omitted. */
-  #restart(): void {
+  /** Catching up shows that the view has omitted the writes whose events have not arrived. */
+  async #coverWaiters(): Promise<void> {
     this.#echoTimer = undefined;
     if (this.state !== "live") return;
-    const { position: after } = this.#subscription;
-    const { epoch, latestThrough = after } = this.#ofStream ?? {};
-    for (const waiter of this.#waiters) waiter.isCovered = true;
-    this.#isRestarting = true;
-    this.close();
-    this.#isRestarting = false;
-    this.#subscription = this.#subscribe(
-      this.#ofStream ? { after, epoch, latestThrough } : { after, removals: true },
-    );
-    this.#watcher.onState?.();
+    const waiters = [...this.#waiters];
+    await this.sync();
+    for (const waiter of waiters) waiter.isCovered = true;
+    this.#release();
   }
 
   #handleGap({ match, stream, deleted }: Gap): void {
@@ -218,6 +229,6 @@ export class Mirror<Row> {
       this.#echoTimer = undefined;
     }
     if (this.#waiters.size > 0 && (isSparse(this.#view) || !this.#ofStream))
-      this.#echoTimer ??= setTimeout(() => this.#restart(), echoWaitMs);
+      this.#echoTimer ??= setTimeout(() => this.#coverWaiters(), echoWaitMs);
   }
 }

@@ -6,6 +6,9 @@ export interface RowChange<Row> {
   readonly after: Row | undefined;
 }
 
+/** Returns one column, without the rows that have no value in it. The same `select` gives the same map. */
+export type Snapshot<Row> = <Value>(select: (row: Row) => Value | undefined) => Map<string, Value>;
+
 const loggedChangesMax = 1000;
 
 export class RowSnapshots<Row> {
@@ -13,6 +16,8 @@ export class RowSnapshots<Row> {
   /** Snapshots share both fields, so the base never changes, and the log only grows until both are replaced. */
   #base: ReadonlyMap<string, Row> | undefined;
   #log: RowChange<Row>[] = [];
+  /** The snapshot without pending changes, which all views of the table share. */
+  #current: Snapshot<Row> | undefined;
 
   constructor(table: ReadonlyMap<string, Row>) {
     this.table = table;
@@ -20,6 +25,7 @@ export class RowSnapshots<Row> {
 
   /** Records changes that have been applied to the table. */
   record(changes: readonly RowChange<Row>[]): void {
+    this.#current = undefined;
     if (this.#log.length + changes.length > loggedChangesMax) {
       this.#base = undefined;
       this.#log = [];
@@ -27,17 +33,23 @@ export class RowSnapshots<Row> {
     if (this.#base) this.#log.push(...changes);
   }
 
-  /**
-   * Returns a function that builds one column of the table as it is now, with the pending changes applied. The column
-   * omits the rows that have no value in it.
-   */
-  take(pending: readonly RowChange<Row>[]) {
+  /** Returns the table as it is now, with the pending changes applied. */
+  take(pending: readonly RowChange<Row>[]): Snapshot<Row> {
+    if (pending.length > 0) return this.#create(pending);
+    this.#current ??= this.#create(pending);
+    return this.#current;
+  }
+
+  #create(pending: readonly RowChange<Row>[]): Snapshot<Row> {
     this.#base ??= new Map(this.table);
     const base = this.#base;
     const log = this.#log;
     const { length } = log;
+    const columns = new Map<unknown, unknown>();
     return <Value>(select: (row: Row) => Value | undefined): Map<string, Value> => {
+      if (columns.has(select)) return columns.get(select) as Map<string, Value>;
       const column = new Map<string, Value>();
+      columns.set(select, column);
       const put = (row: Row | undefined, key: string) => {
         const value = row === undefined ? undefined : select(row);
         if (value === undefined) column.delete(key);
