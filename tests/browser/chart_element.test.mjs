@@ -71,6 +71,36 @@ describe("the chart element", () => {
     await assertLive(page, gateway);
   });
 
+  test("loads after a refusal when its client has renewed the token", async (t) => {
+    const gateway = await startClosedGateway(t, { ...grants, stranger: { subscribe: ["other"] } }, ["--allow-origin", origin]);
+    await fill(gateway, "s", 3);
+    const page = await open(t, origin);
+    await addScript(page, gateway.base);
+    const become = (name) =>
+      page.evaluate((text) => {
+        window.text = text;
+        return window.client.renewToken();
+      }, tokenOf(name));
+    await page.evaluate(async (url) => {
+      window.token = () => window.text;
+      window.client = (await import(`${url}/streamld/client.js`)).createClient({ url, token: window.token });
+    }, gateway.base);
+    await become("user");
+    await page.locator("main").evaluate((main) => {
+      main.innerHTML = '<streamld-chart stream="s"></streamld-chart>';
+      Object.assign(main.firstChild, { token: window.token, client: window.client });
+    });
+    await shows(page, ".streamld-state", "Live");
+
+    await become("stranger");
+    await page.getByText(/^Stopped: /).waitFor();
+    await Promise.all([page.waitForResponse((response) => response.status() === 403), become("stranger")]);
+    await page.getByText(/^Stopped: /).waitFor();
+    await become("user");
+
+    await assertLive(page, gateway);
+  });
+
   test("sends a cookie", async (t) => {
     const { gateway, page } = await startClosed(t, "--allow-origin", origin, "--token-cookie", "session");
     await page.context().addCookies([{ name: "session", value: tokenOf("user"), url: gateway.base }]);

@@ -98,7 +98,7 @@ for (const transport of [...allTransports, "shared"]) {
 
       const shows = await open(...names.toReversed());
       await shows(rooms.toReversed());
-      assert.deepEqual(backend.calls, [["room.1"], names]);
+      assert.deepEqual(backend.calls, [["room.1"], ["room.1", ...names]]);
 
       backend.rooms.delete(10);
       await backend.revoke(gateway);

@@ -1,4 +1,5 @@
-// One seeded run: a page opens views and publishes while its network, its backend and its gateway fail.
+// One seeded run: a page opens views and publishes while its network, its backend and its gateway fail, and while
+// its user loses and regains rooms, or logs out.
 
 import assert from "node:assert/strict";
 import { rename, rm } from "node:fs/promises";
@@ -29,7 +30,10 @@ export class ChaosRun {
   #left = new Map();
   #status = 0;
   #requests = 0;
-  #tokenFailures = 0;
+  /** Counts the failed token requests, logins and invitations. An operation that began before one can be refused. */
+  #disruptions = 0;
+  /** While the user is logged out: the result of the token function, and the views that have opened since. */
+  #guest;
   #counter = 2;
 
   constructor(seed) {
@@ -45,7 +49,8 @@ export class ChaosRun {
     };
     this.proxy = await CutProxy.open(t, new URL(await startCompanyProxy(t, this.gateway, { errorStatus })));
     this.#backend.lifetime = tokenLifetime;
-    this.client = connect(t, this.proxy, { transport, [this.#option]: this.#backend[this.#option] });
+    const token = (names) => (this.#guest ? this.#guest.token() : this.#backend.authorize(names));
+    this.client = connect(t, this.proxy, { transport, [this.#option]: token });
     t.after(() => {
       for (const view of this.#views) view.close();
     });
@@ -75,11 +80,14 @@ export class ChaosRun {
   get #actions() {
     const weighted = [
       [5, () => this.#open(this.#pick(Object.keys(viewKinds)), this.#room())],
+      [2, () => this.#openAgain(this.#pick([...this.#views].filter(({ kind }) => kind === "table" || kind === "pattern")))],
       [2, () => this.#close(this.#pick([...this.#views]))],
       [4, () => this.#publish(this.#room())],
       [3, () => this.#publishAsOperator(this.#room())],
       [2, () => this.#join()],
       [1, () => this.#leave()],
+      [1, () => this.#inviteAgain(this.#pick([...this.#left.keys()]))],
+      [this.#guest ? 8 : 1, () => (this.#guest ? this.#logIn() : this.#logOut())],
       [2, () => this.proxy.cut()],
       [2, () => this.#breakProxy()],
       [1, () => this.#breakTokenRoute()],
@@ -90,9 +98,22 @@ export class ChaosRun {
   }
 
   #open(kind, room) {
-    const view = Object.assign(viewKinds[kind](this.client, `room.${room}`), { kind, room, tokenFailures: this.#tokenFailures });
+    const view = Object.assign(
+      viewKinds[kind](this.client, `room.${room}`, () => this.#readLog(room)),
+      { kind, room, disruptions: this.#disruptions },
+    );
     this.#views.add(view);
+    this.#guest?.views.push(view);
     if (kind === "subscription") view.own = this.#publish(room);
+  }
+
+  #openAgain(view) {
+    if (view && !this.#left.has(view.room)) this.#open(view.kind, view.room);
+  }
+
+  async #readLog(room) {
+    const { json } = await call(this.gateway, "GET", at(`room.${room}`, "/events?limit=1000"));
+    return json.events ?? [];
   }
 
   #close(view) {
@@ -100,7 +121,7 @@ export class ChaosRun {
   }
 
   #publish(room) {
-    const entry = { room, value: ++this.#counter, tokenFailures: this.#tokenFailures };
+    const entry = { room, value: ++this.#counter, disruptions: this.#disruptions };
     entry.settled = this.client.publish(`room.${room}`, entry.value, { key: `${entry.value % 3}` }).then(
       () => Object.assign(entry, { isStored: true }),
       (error) => Object.assign(entry, { error }),
@@ -129,6 +150,31 @@ export class ChaosRun {
     this.#left.set(room, Date.now() + accessMarginMs + (revokes ? 0 : 1000 * (tokenLifetime + 1)));
   }
 
+  async #inviteAgain(room) {
+    if (!this.#left.delete(room)) return;
+    this.#backend.rooms.add(room);
+    await this.#renew();
+  }
+
+  /** The page continues without a token, or as a user who has no rooms. */
+  async #logOut() {
+    const stranger = Object.assign(new Backend(), { user: "bob" });
+    this.#guest = { token: this.#random.chance(0.5) ? stranger.token : () => null, views: [] };
+    await this.#renew();
+  }
+
+  async #logIn() {
+    for (const { kind, received } of this.#guest?.views ?? []) assert.deepEqual(received, [], `a ${kind} has the previous user's data`);
+    this.#guest = undefined;
+    await this.#renew();
+  }
+
+  async #renew() {
+    this.#backend.fault = () => {};
+    await within(this.client.renewToken(), "a token");
+    this.#disruptions += 1;
+  }
+
   #breakProxy() {
     this.#status = this.#pick([200, 404, 404, 429, 502, 503]);
     if (this.#random.chance(0.7)) this.proxy.cut();
@@ -137,7 +183,7 @@ export class ChaosRun {
   #breakTokenRoute() {
     const throws = this.#random.chance(0.5);
     this.#backend.fault = () => {
-      this.#tokenFailures += 1;
+      this.#disruptions += 1;
       if (throws) throw new Error("the token route is down");
       return "<html>\n<p>Back shortly</p>\n</html>";
     };
@@ -167,10 +213,10 @@ export class ChaosRun {
     await this.gateway.start();
   }
 
-  /** A refusal stands if the user has left the room, or if the one renewal may have failed. */
+  /** A refusal stands if the user has left the room, or if a disruption has followed the operation's start. */
   #noteExcuses() {
     for (const one of [...this.#publishes.filter(({ error }) => error), ...[...this.#views].filter((view) => view.error())])
-      one.isExcused ??= this.#left.has(one.room) || one.tokenFailures < this.#tokenFailures;
+      one.isExcused ??= this.#left.has(one.room) || !!this.#guest || one.disruptions < this.#disruptions;
   }
 
   #assertExcused(one, error, what) {
@@ -181,6 +227,8 @@ export class ChaosRun {
 
   async #settle() {
     this.#repair();
+    // This also reopens the refused views. It excuses nothing unless the user was logged out.
+    await (this.#guest ? this.#logIn() : within(this.client.renewToken(), "a token"));
     await within(Promise.all(this.#publishes.map(({ settled }) => settled)), "all publishes");
     const isStarting = (view) => view.state() === "connecting";
     await until(() => ![...this.#views].some(isStarting), "no view to be connecting");
@@ -189,10 +237,7 @@ export class ChaosRun {
     for (const room of this.#backend.rooms) await this.#publishAsOperator(room);
 
     const logs = new Map();
-    for (const room of [...this.#backend.rooms, ...this.#left.keys()]) {
-      const { events = [] } = (await call(this.gateway, "GET", at(`room.${room}`, "/events?limit=1000"))).json;
-      logs.set(room, events);
-    }
+    for (const room of [...this.#backend.rooms, ...this.#left.keys()]) logs.set(room, await this.#readLog(room));
     this.#checkPublishes(logs);
     for (const room of this.#left.keys()) logs.delete(room);
     for (const view of this.#views) await this.#checkView(view, logs);
@@ -214,6 +259,8 @@ export class ChaosRun {
     await until(() => view.error() || (view.state() === "live" && !difference()), what).catch(() =>
       assert.fail(`${what} is ${view.state()}: ${difference()}`),
     );
+    const isReopened = log && view.kind !== "subscription" && view.kind !== "watch";
+    if (isReopened) assert.equal(view.error(), undefined, `${what} has not recovered`);
     if (view.error()) this.#assertExcused(view, view.error(), what);
     else if (view.own?.isStored && !view.own.mayBeLost && !view.hasGap)
       assert.ok(view.received.includes(view.own.value), `${what} has missed the publish that followed it`);

@@ -1,7 +1,7 @@
 // The views of a seeded run. `difference` compares a view with the stored events, and is empty if they agree.
 
 import { createStreamCollection } from "../../../web/client/dist/collection.js";
-import { createStreamStore } from "../../../web/client/dist/store.js";
+import { createStreamStore, watchStreams } from "../../../web/client/dist/store.js";
 
 const compare = (actual, expected) => (`${actual}` === `${expected}` ? "" : `it has ${actual} instead of ${expected}`);
 const describeEvents = (events) => events.map(({ sequence, payload }) => `${sequence}:${payload}`);
@@ -48,4 +48,22 @@ function table(client, source) {
   );
 }
 
-export const viewKinds = { subscription, list, table, pattern: (client) => table(client, { match: "room.*" }) };
+/** `readLog` stands for the application's API. */
+function query(client, stream, readLog) {
+  let events = [];
+  let status = { state: "connecting" };
+  const refresh = async ({ signal }) => {
+    const log = await readLog();
+    signal.throwIfAborted();
+    events = log;
+  };
+  return {
+    received: [],
+    close: watchStreams(stream, refresh, { client, interval: 20, onStatus: (next) => (status = next) }),
+    state: () => status.state,
+    error: () => status.state === "closed" && status.error,
+    difference: (log) => compare(describeEvents(events), describeEvents(log)),
+  };
+}
+
+export const viewKinds = { subscription, list, table, pattern: (client) => table(client, { match: "room.*" }), watch: query };

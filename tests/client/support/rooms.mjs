@@ -19,6 +19,7 @@ export async function startRoomGateway(t, options) {
 export class Backend {
   calls = [];
   lifetime = 900;
+  user = "ann";
   /** Called before each token is signed. It can throw, or return what the route responds instead. */
   fault = () => {};
   #issued = 0;
@@ -32,7 +33,7 @@ export class Backend {
   authorize = (names) => {
     this.calls.push(names);
     const isRequested = (room) => !names || names.includes("room.*") || names.includes(`room.${room}`);
-    const claims = { sub: "ann", iat: ++this.#issued, exp: dateIn(this.lifetime), rooms: [...this.rooms].filter(isRequested) };
+    const claims = { sub: this.user, iat: ++this.#issued, exp: dateIn(this.lifetime), rooms: [...this.rooms].filter(isRequested) };
     return this.fault() ?? jwt("HS256", secret, claims);
   };
 

@@ -1,0 +1,152 @@
+// engines: sqlite
+// builds: broad release
+//
+// Views with the same client, source and filters share the rows of a table.
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { createStreamCollection } from "../../web/client/dist/collection.js";
+import { allTransports, connect } from "../support/client.mjs";
+import { dateIn, jwt } from "../support/credentials.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { publish, subscriptionCount } from "../support/http.mjs";
+import { secret } from "../support/revocations.mjs";
+import { until, within } from "../support/wait.mjs";
+import { Backend, startRoomGateway } from "./support/rooms.mjs";
+import { mountTable } from "./support/views.mjs";
+
+const put = (gateway, stream, key, row) => publish(gateway, stream, row, { query: `?key=${key}` });
+
+for (const transport of allTransports) {
+  describe(`over ${transport}`, { concurrency: true }, () => {
+    const gateway = sharedGateway();
+
+    for (const kind of ["stream", "pattern"])
+      it(`a later view of a ${kind} has the same rows, includes what was stored before it, and outlasts the first`, async (t) => {
+        const source = kind === "stream" ? kind : { match: `${kind}*` };
+        const client = connect(t, gateway, { transport });
+        await put(gateway, kind, "a", [1]);
+        const first = mountTable(t, client, source);
+        await first.shows("1");
+        const [row] = first.store.getSnapshot().rows.values();
+        const states = new Set();
+        const stopRecording = first.store.subscribe(({ state }) => states.add(state));
+
+        await put(gateway, kind, "b", [2]);
+        const second = mountTable(t, client, source);
+        await Promise.all([first.shows("1,2"), second.shows("1,2")]);
+
+        assert.deepEqual(second.shown, ["loading", "1,2"]);
+        assert.ok([...second.store.getSnapshot().rows.values()].includes(row), "the row was downloaded again");
+        assert.equal(second.store.getSnapshot().rows, first.store.getSnapshot().rows);
+        assert.deepEqual([...states], ["live"]);
+        stopRecording();
+        first.unmount();
+        await until(() => first.store.getSnapshot().state === "closed", "the end of the first view");
+        await put(gateway, kind, "a", [3]);
+        await second.shows("2,3");
+      });
+
+    it("views with other filters have their own rows, and a pending change stays in its view", async (t) => {
+      const client = connect(t, gateway, { transport });
+      for (const [index, key] of ["a", "b"].entries()) await put(gateway, "edits", key, index);
+      const [editor, viewer, filtered] = [{}, {}, { key: "b" }].map((options) => mountTable(t, client, "edits", options));
+      await Promise.all([editor.shows("0,1"), viewer.shows("0,1"), filtered.shows("1")]);
+
+      const write = async () => {
+        await put(gateway, "edits", "b", 2);
+        await Promise.all([editor.shows("2,9"), viewer.shows("0,2")]);
+        throw new Error("refused");
+      };
+      await assert.rejects(editor.store.set("a", 9, { write }), /refused/);
+
+      assert.deepEqual(viewer.shown, ["loading", "0,1", "0,2"]);
+    });
+
+    it("a view that writes as soon as it opens has its row afterwards", async (t) => {
+      const client = connect(t, gateway, { transport });
+      await mountTable(t, client, "early").shows("");
+      const { store } = mountTable(t, client, "early");
+
+      await within(store.set("a", 1), "the change");
+
+      assert.deepEqual([...store.getSnapshot().rows], [["a", 1]]);
+    });
+
+    for (const [title, subjects] of [
+      ["another sub", ["ann", "bob"]],
+      ["no sub", []],
+    ])
+      it(`the next user never sees the previous user's rows, if the token has ${title}`, async (t) => {
+        const rooms = await startRoomGateway(t);
+        for (const room of [1, 2]) await put(rooms, `room.${room}`, "a", room);
+        let user = 0;
+        const token = () => jwt("HS256", secret, { sub: subjects[user], exp: dateIn(900), rooms: [user + 1] });
+        const client = connect(t, rooms, { transport, token });
+        const sources = ["room.1", { match: "room.*" }];
+        await Promise.all(sources.map((source) => mountTable(t, client, source).shows("1")));
+
+        user = 1;
+        await client.renewToken();
+        const [table, pattern] = sources.map((source) => mountTable(t, client, source));
+
+        await Promise.all([table.shows("forbidden"), pattern.shows("2")]);
+        assert.deepEqual(
+          [table.shown, pattern.shown],
+          [
+            ["loading", "forbidden"],
+            ["loading", "2"],
+          ],
+        );
+      });
+  });
+}
+
+it("a view that opens during another's refusal makes its own attempt", async (t) => {
+  const gateway = await startRoomGateway(t);
+  await put(gateway, "room.2", "a", 2);
+  const backend = new Backend([1]);
+  let second;
+  const token = () => {
+    const text = backend.token();
+    if (backend.calls.length === 2) {
+      backend.rooms.add(2);
+      second = mountTable(t, client, "room.2");
+    }
+    return text;
+  };
+  const client = connect(t, gateway, { token });
+  await client.publish("room.1", 1);
+
+  await mountTable(t, client, "room.2").shows("forbidden");
+
+  await second.shows("2");
+});
+
+describe("after the last view of a table has closed", () => {
+  const gateway = sharedGateway();
+
+  it("the client keeps neither the subscription nor the rows", async (t) => {
+    setFlagsFromString("--expose-gc");
+    const collectGarbage = runInNewContext("gc");
+    const client = connect(t, gateway);
+    await put(gateway, "freed", "a", {});
+    const showRow = async () => {
+      const table = createStreamCollection("freed", { client });
+      const unmount = table.subscribe(() => {});
+      await until(() => table.getSnapshot().isReady, "the rows");
+      return [new WeakRef(table.getSnapshot().rows.get("a")), unmount];
+    };
+    const views = [await showRow(), await showRow()];
+
+    for (const view of views) view.pop()();
+
+    await until(async () => (await subscriptionCount(gateway, "freed")) === 0, "the end of the subscription");
+    await until(() => {
+      collectGarbage();
+      return views.every(([row]) => !row.deref());
+    }, "the release of the row");
+  });
+});
