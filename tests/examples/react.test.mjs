@@ -54,12 +54,15 @@ describe("the guide to React", () => {
     await guide.shell(`streamld publish chat '{"text":"Hello from the backend"}'`);
     await shows(page, "li", "Hello", "Hello from the backend");
 
+    await guide.shell(`curl -fsS -X POST '${guide.url()}/streams/chat/events?key=1&tombstone=true'`);
+    await shows(page, "li", "Hello", "Hello from the backend", "Deleted");
+
     await guide.shell(`seq -f '{"text":"%g"}' 20 | streamld publish chat --ndjson`);
     await page.reload();
     const numbers = Array.from({ length: 20 }, (_, index) => index + 1);
     await shows(page, "li", ...numbers);
     await page.getByRole("button", { name: "Load older messages" }).click();
-    await shows(page, "li", "Hello", "Hello from the backend", ...numbers);
+    await shows(page, "li", "Hello", "Hello from the backend", "Deleted", ...numbers);
 
     await guide.shell("streamld delete chat --yes");
     await shows(page, "li, section p", "Earlier messages are no longer available.", "No messages yet.");
