@@ -28,32 +28,39 @@ async function start(t, rooms, options) {
 for (const transport of allTransports) {
   describe(`over ${transport}`, { concurrency: true }, () => {
     for (const failures of [0, 2])
-      it(`a room that opens during a call of authorize is not refused, after ${failures} failed calls`, async (t) => {
-        const gateway = await startRoomGateway(t);
-        const backend = new Backend([1, 2]);
-        const cache = {};
-        const held = new Inbox();
-        let calls = 0;
-        const authorize = async (names) => {
-          calls += 1;
-          if (calls === 2) await new Promise((respond) => held.push(respond));
-          else if (calls > 2 && calls <= 2 + failures) throw new Error("the backend is down");
-          cache[names] ??= backend.authorize(names.filter((name) => name === "room.1"));
-          return calls === 2 ? cache[names] : Object.values(cache)[0];
-        };
-        const client = connect(t, gateway, { transport, authorize });
-        await client.publish("room.1", 1);
-        const renewal = client.renewToken();
-        const respond = await held.next("the call without room 1");
-        const room = record(client, "room.1");
-        await room.isIn("live");
+      for (const name of ["room.1", "room.*"])
+        it(`${name} misses nothing if it opens during a call of authorize, and ${failures} calls fail`, async (t) => {
+          const gateway = await startRoomGateway(t);
+          const backend = new Backend([1]);
+          const permitted = backend.token(); // A backend that caches tokens returns the same text again.
+          const held = new Inbox();
+          let calls = 0;
+          const authorize = async (names) => {
+            calls += 1;
+            if (calls === 2) await new Promise((respond) => held.push(respond));
+            else if (calls > 2 && calls <= 2 + failures) throw new Error("the backend is down");
+            return names.includes(name) ? permitted : backend.authorize(names);
+          };
+          const client = connect(t, gateway, { transport, authorize });
+          const open = async () => {
+            const received = [];
+            const subscription = client[name === "room.1" ? "subscribe" : "subscribeMatching"](name, {
+              onEvent: ({ payload }) => received.push(payload),
+            });
+            await until(() => subscription.state === "live", "a live subscription");
+            return { received, subscription };
+          };
+          (await open()).subscription.close();
+          const renewal = client.renewToken();
+          const respond = await held.next("the call without the name");
+          const { received } = await open();
 
-        respond();
-        await renewal;
+          respond();
+          await renewal;
+          await put(gateway, 1, 2);
 
-        await until(() => calls > 2 + failures, "a token for room 1");
-        await room.reached(await put(gateway, 1, 2));
-      });
+          await until(() => `${received}` === "2", "the event");
+        });
 
     it("renewToken reopens the refused views that are in use, and nothing else", async (t) => {
       const { gateway, backend, client } = await start(t, [1], { transport });
@@ -182,7 +189,7 @@ describe("authorize", { concurrency: true }, () => {
     });
 });
 
-describe("60 rooms over SSE", { concurrency: true }, () => {
+describe("60 rooms over SSE", () => {
   async function startCounting(t, rooms = range(60)) {
     const responses = { open: 0, most: 0, all: 0 };
     async function countingFetch(url, init) {
@@ -250,6 +257,18 @@ describe("60 rooms over SSE", { concurrency: true }, () => {
     assert.ok(responses.most < 6, `${responses.most} responses`);
     await put(gateway, 59, 2);
     await second.at(-1).shows("2");
+  });
+
+  it("that cannot be combined do not restart at once for another one", async (t) => {
+    const { client, responses } = await startCounting(t);
+    const open = (room) => record(client, `room.${room}`, { key: `${room}` }).isIn("live");
+    const realTimeout = setTimeout;
+    // This postpones the periodic restart of all responses.
+    t.mock.method(globalThis, "setTimeout", (act, delay, ...rest) => realTimeout(act, delay === 1000 ? 600_000 : delay, ...rest));
+
+    for (const room of range(6)) await open(room);
+
+    assert.equal(responses.all, 6);
   });
 
   it("all stay open if their filters differ", async (t) => {

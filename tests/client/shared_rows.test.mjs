@@ -5,9 +5,11 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { setImmediate as nextTask } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { createStreamCollection } from "../../web/client/dist/collection.js";
+import WebSocket from "ws";
+import { createStreamCollection, streamCollectionOptions } from "../../web/client/dist/collection.js";
 import { allTransports, connect } from "../support/client.mjs";
 import { dateIn, jwt } from "../support/credentials.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
@@ -125,10 +127,53 @@ it("a view that opens during another's refusal makes its own attempt", async (t)
   await second.shows("2");
 });
 
-describe("after the last view of a table has closed", () => {
+describe("a shared table", () => {
   const gateway = sharedGateway();
 
-  it("the client keeps neither the subscription nor the rows", async (t) => {
+  it("updates the other views if one of them throws", async (t) => {
+    const client = connect(t, gateway);
+    const fail = () => {
+      throw new Error("a listener has failed");
+    };
+    t.after(streamCollectionOptions({ client, stream: "thrown", getKey: () => "a" }).sync.sync({ begin: fail }));
+    const table = mountTable(t, client, "thrown");
+    const reported = [];
+    const realMicrotask = queueMicrotask;
+    t.mock.method(globalThis, "queueMicrotask", (act) => realMicrotask(() => (async () => act())().catch((error) => reported.push(error.message))));
+
+    await put(gateway, "thrown", "a", 1);
+
+    await table.shows("1");
+    assert.equal(reported[0], "a listener has failed");
+  });
+
+  it("gives a view that opens during the load everything that was stored before", async (t) => {
+    const held = [];
+    let isHolding = true;
+    class SlowSocket extends WebSocket {
+      emit(name, data, ...rest) {
+        const deliver = () => super.emit(name, data, ...rest);
+        return isHolding && (held.length > 0 || `${data}`.includes("CaughtUp")) ? held.push(deliver) : deliver();
+      }
+    }
+    const client = connect(t, gateway, { WebSocket: SlowSocket, transport: "websocket" });
+    await put(gateway, "loading", "a", 1);
+    mountTable(t, client, "loading");
+    await until(() => held.length > 0, "the end of the load");
+    await put(gateway, "loading", "b", 2);
+    const second = mountTable(t, client, "loading");
+    await nextTask();
+
+    held[0]();
+    await until(() => second.store.getSnapshot().isReady || held.length > 2, "the response to the next request");
+    assert.deepEqual(second.shown, ["loading"]);
+    isHolding = false;
+    for (const deliver of held.slice(1)) deliver();
+
+    await second.shows("1,2");
+  });
+
+  it("frees its subscription and its rows after its last view has closed", async (t) => {
     setFlagsFromString("--expose-gc");
     const collectGarbage = runInNewContext("gc");
     const client = connect(t, gateway);

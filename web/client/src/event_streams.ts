@@ -38,6 +38,8 @@ interface Feed {
   names: readonly string[];
   readonly streams: Map<string, Followed>;
   readonly stop: AbortController;
+  /** Equal for feeds that can be combined. */
+  readonly view: string;
   /** True until the first position of a response that has added a connection, instead of replacing one. */
   isNew: boolean;
   hasReceived?: boolean;
@@ -64,8 +66,8 @@ export class EventStreams {
   /** Asked for in this turn. */
   readonly #asked = new Map<string, Followed>();
   #queue: Feed[] = [];
-  /** True if a feed has given up its response until the feeds are combined. */
-  #hasPaused = false;
+  /** The feeds that have given up their responses until they are combined with others. */
+  #paused: Feed[] = [];
   #gathering: ReturnType<typeof setTimeout> | undefined;
   readonly #watch = watchdog(() => this.#lose(this.#isReceiving ? silenceTimeout : openingTimeout));
   #timeoutMs = 0;
@@ -109,7 +111,6 @@ export class EventStreams {
     clearTimeout(this.#gathering);
     this.#watch();
     this.#asked.clear();
-    this.#hasPaused = false;
     for (const feed of this.#feeds) this.#stop(feed);
   }
 
@@ -142,7 +143,9 @@ export class EventStreams {
 
   #add(group: readonly Followed[], isNew = false): Feed {
     const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
-    const feed: Feed = { names: [], streams, stop: new AbortController(), isNew };
+    const { asked } = group[0] as Followed;
+    const view = JSON.stringify([asked.match, viewOf(asked)]);
+    const feed: Feed = { names: [], streams, view, stop: new AbortController(), isNew };
     this.#feeds.add(feed);
     return feed;
   }
@@ -157,7 +160,9 @@ export class EventStreams {
       const feed = this.#queue.shift() as Feed;
       if (this.#feeds.has(feed)) void this.#open(feed);
     }
-    if (this.#hasPaused && !this.#isStarting) this.#gather();
+    if (this.#paused.length === 0 || this.#isStarting) return;
+    const views = this.#paused.map(({ view }) => view);
+    this.#gather((feed) => views.includes(feed.view));
   }
 
   #openAll(streams: Iterable<Followed>): void {
@@ -308,9 +313,9 @@ export class EventStreams {
   }
 
   #combineSoon(feed: Feed): void {
-    if (this.#isCrowded) {
+    if (this.#isCrowded && [...this.#feeds].some((one) => one !== feed && one.view === feed.view)) {
       this.#abort(feed);
-      this.#hasPaused = true;
+      this.#paused.push(feed);
     }
     this.#gatherSoon();
   }
@@ -380,17 +385,18 @@ export class EventStreams {
   }
 
   #gatherSoon(): void {
-    this.#gathering ??= setTimeout(() => this.#gather(), gatherEvery);
+    this.#gathering ??= setTimeout(() => {
+      this.#gathering = undefined;
+      this.#gather(() => true);
+    }, gatherEvery);
   }
 
-  #gather(): void {
-    clearTimeout(this.#gathering);
-    this.#gathering = undefined;
-    this.#hasPaused = false;
-    const settled = [...this.#feeds].filter(
-      ({ streams, isNew }) =>
-        !isNew && [...streams.values()].every(({ isAccepted, place }) => isAccepted && place),
-    );
+  /** Replaces these feeds, apart from those that are starting, by as few as possible. */
+  #gather(includes: (feed: Feed) => boolean): void {
+    const isSettled = ({ streams, isNew }: Feed) =>
+      !isNew && [...streams.values()].every(({ isAccepted, place }) => isAccepted && place);
+    const settled = [...this.#feeds].filter(includes).filter(isSettled);
+    this.#paused = [];
     for (const feed of settled) this.#stop(feed);
     this.#openAll(settled.flatMap(({ streams }) => [...streams.values()]));
   }

@@ -176,14 +176,13 @@ export abstract class Reader<Position = unknown> {
   }
 
   /**
-   * Resolves when the subscription has caught up, or has ended. A live one first sends a new request, so the gateway
-   * checks the current token, and delivers everything that was stored before this call.
+   * Resolves when a request that the gateway accepts after this call has caught up, or when the subscription has ended.
+   * The gateway has then checked the current token, and delivered everything that was stored before.
    */
   async catchUp(): Promise<void> {
-    if (this.state === "closed") return;
-    this.#caughtUp ??= deferred();
+    if (this.isAccepted && this.state !== "live") await this.#nextCatchUp();
     if (this.state === "live") this.upstream?.restart();
-    await this.#caughtUp?.promise;
+    await this.#nextCatchUp();
   }
 
   get nextStart(): Start {
@@ -345,6 +344,11 @@ export abstract class Reader<Position = unknown> {
     if (this.wasAccepted || progress.state === "closed") this.#started.resolve();
     if (progress.state === "live") this.mayLoadInBulk = false;
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
+  }
+
+  #nextCatchUp(): Promise<void> | undefined {
+    if (this.state !== "closed") this.#caughtUp ??= deferred();
+    return this.#caughtUp?.promise;
   }
 
   #endCatchUp(): void {

@@ -77,16 +77,21 @@ export class GatewaySubscription implements Upstream {
   /** Sends the request that is due, unless it has to wait for a link or a token. */
   start(): void {
     const [reader] = this.readers;
-    if (reader && !this.#token && this.#channel.permits(reader.name)) this.#request();
+    if (reader && this.#channel.permits(reader.name)) {
+      if (!this.#token) this.#request();
+    } else if (this.#token) {
+      // `authorize` was not asked for this name, and the gateway would silently omit the streams of a pattern.
+      this.interrupt();
+    }
   }
 
   restart(): void {
-    this.#token = undefined;
-    this.start();
-    if (!this.#token) this.#stall();
+    const [reader] = this.readers;
+    if (reader && this.#channel.permits(reader.name)) this.#request();
+    else this.interrupt();
   }
 
-  /** The link has ended. */
+  /** Abandons the newest request. The readers wait for the next one. */
   interrupt(): void {
     this.#token = this.#ref = this.#phase = undefined;
     this.#dropBacklog();

@@ -3,6 +3,7 @@
 // A view that opens later sees the rows only after the gateway has accepted the subscription again. The client may have
 // another user by then, and the view must include everything that was stored before it opened.
 
+import { callOut } from "../callout.js";
 import type { CollectionClient, TableOptions, TableSource } from "../types.js";
 import { viewOf } from "../view.js";
 import type { Written } from "../written.js";
@@ -25,7 +26,7 @@ class SharedTable<Row> {
 
   constructor(client: CollectionClient, source: TableSource, options: TableOptions) {
     const forward = (call: (watcher: MirrorWatcher<Row>) => void) => {
-      for (const watcher of this.watchers) call(watcher);
+      for (const watcher of this.watchers) callOut(call, watcher);
     };
     this.mirror = new Mirror<Row>(client, source, options, {
       onChanges: (changes) => {
