@@ -67,7 +67,7 @@ describe("the guide to large tables", () => {
     await shows(page, "li", ...messages(100_001, 100));
     sql("DELETE FROM messages WHERE id = 100001; UPDATE messages SET is_read = 1 WHERE id = 100000");
     await shows(page, "nav button, li", "Room 1 (1)", "Room 2 (1)", ...messages(100_000, 100));
-    await page.getByLabel("Search").fill("e 7777");
+    await page.getByLabel("Search").fill("E 7777");
     await shows(page, "li", ...messages(77_779, 10), "message 7777");
 
     let respond;
@@ -76,6 +76,6 @@ describe("the guide to large tables", () => {
     await page.getByRole("button", { name: "Room 2" }).click();
     await shows(page, "li");
     respond();
-    await shows(page, "li, [role=alert]", "", "other");
+    await shows(page, "li, [role=status]", "", "other");
   });
 });
