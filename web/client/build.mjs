@@ -29,10 +29,10 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties = `
-  addresses allowance canFallBack canRenew delayMs forgetNames forgetPresence hasReceived interrupt isAccepted
-  isAnswered isBehind isMerged lacksEpoch lastTransport mayBeBlocked mayLoadInBulk newerThan nextRef nextStart onLoad
-  openFeeds progress readers requests restart sentWith subject subscriptions tokenCalls topic upstream usesHttp
-  wasAccepted`;
+  addresses allowance canFallBack canRenew delayMs feeds forgetNames forgetPresence gatherSoon hasReceived interrupt
+  isAccepted isAnswered isBehind isMerged lacksEpoch lastTransport mayBeBlocked mayLoadInBulk newerThan nextRef
+  nextStart onLoad openFeeds openQueued progress readers requests restart sentWith subject subscriptions tokenCalls
+  topic upstream usesHttp wasAccepted`;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {

@@ -1,5 +1,6 @@
 import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
+import { EventStreamPool, type Feed } from "./event_stream_pool.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
 import { type Http, isFromProxy, readChunks, readRefusal } from "./http.js";
 import { addLosses, hasLostRows } from "./incomplete.js";
@@ -32,49 +33,20 @@ interface PositionData extends Pick<Subscribed, "incomplete" | "search" | "snaps
   readonly heads?: Readonly<Record<string, number>>;
 }
 
-/** One response, and the streams it is about. */
-interface Feed {
-  /** As asked for; those that were left since are in `streams` no more. */
-  names: readonly string[];
-  readonly streams: Map<string, Followed>;
-  readonly stop: AbortController;
-  /** Equal for feeds that can be combined. */
-  readonly view: string;
-  /** True until the first position of a response that has added a connection, instead of replacing one. */
-  isNew: boolean;
-  hasReceived?: boolean;
-  access?: string;
-  retryAfter?: number | undefined;
-}
-
-const gatherEvery = 1000;
-
-/**
- * With this many open responses, the client spares the last of a browser's six HTTP/1.1 connections. It can have more
- * than six only if they cannot be combined, and then there is nothing left to spare, or no such limit.
- */
-const crowdedFeeds = { min: 4, max: 6 };
-
-/**
- * Subscriptions over server-sent events. Streams that start separately are combined into few responses once they have
- * their positions. While connections are scarce, they start in turn, and then wait without a response to be combined.
- */
+/** Subscriptions over server-sent events. The pool decides which streams share a response, and when it opens. */
 export class EventStreams {
   readonly #http: Http;
   readonly #host: EventStreamsHost;
-  readonly #feeds = new Set<Feed>();
+  readonly #pool: EventStreamPool;
   /** Asked for in this turn. */
   readonly #asked = new Map<string, Followed>();
-  #queue: Feed[] = [];
-  /** The feeds that have given up their responses until they are combined with others. */
-  #paused: Feed[] = [];
-  #gathering: ReturnType<typeof setTimeout> | undefined;
   readonly #watch = watchdog(() => this.#lose(this.#isReceiving ? silenceTimeout : openingTimeout));
   #timeoutMs = 0;
 
   constructor(http: Http, host: EventStreamsHost) {
     this.#http = http;
     this.#host = host;
+    this.#pool = new EventStreamPool(host.openFeeds, (feed) => this.#request(feed));
   }
 
   follow(asked: SubscriptionRequest): void {
@@ -83,47 +55,46 @@ export class EventStreams {
     queueMicrotask(() => {
       const groups = shareOut(this.#asked.values());
       this.#asked.clear();
-      this.#enqueue(groups);
+      this.#pool.enqueue(groups);
     });
   }
 
   leave(topic: string): void {
     this.#asked.delete(topic);
-    for (const feed of this.#feeds) {
+    for (const feed of this.#pool.feeds) {
       if (!feed.streams.delete(topic)) continue;
-      if (feed.streams.size === 0) this.#stop(feed);
-      else this.#gatherSoon();
+      if (feed.streams.size === 0) this.#pool.stop(feed);
+      else this.#pool.gatherSoon();
     }
   }
 
   /** A response keeps the permissions of its token, so a new token needs new responses. */
   reopen(): void {
-    for (const { streams } of [...this.#feeds]) {
+    for (const { streams } of [...this.#pool.feeds]) {
       const [first] = streams.values();
       const match = first?.asked.match;
       // Only the reader knows where a pattern continues.
-      if (match === undefined) this.#gatherSoon();
+      if (match === undefined) this.#pool.gatherSoon();
       else this.#host.onMessage({ "@type": "PollDue", match }, 0);
     }
   }
 
   close(): void {
-    clearTimeout(this.#gathering);
     this.#watch();
     this.#asked.clear();
-    for (const feed of this.#feeds) this.#stop(feed);
+    this.#pool.close();
   }
 
   // ---- responses
 
   get #isReceiving(): boolean {
-    return [...this.#feeds].some((feed) => feed.hasReceived);
+    return [...this.#pool.feeds].some((feed) => feed.hasReceived);
   }
 
   /** All responses share one timeout, because a new one may have to wait for bandwidth or for a free connection. */
   #updateTimeout(hasProgress = false): void {
     const firstBytesMs = this.#host.canFallBack ? fallbackMs : openingMs;
-    const timeoutMs = this.#feeds.size && (this.#isReceiving ? silenceMs : firstBytesMs);
+    const timeoutMs = this.#pool.feeds.size && (this.#isReceiving ? silenceMs : firstBytesMs);
     if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs || undefined);
     this.#timeoutMs = timeoutMs;
   }
@@ -132,54 +103,8 @@ export class EventStreams {
     this.#host.onEnd({ ...end, mayBeBlocked: !this.#isReceiving });
   }
 
-  get #isCrowded(): boolean {
-    const { size } = this.#host.openFeeds;
-    return size >= crowdedFeeds.min && size <= crowdedFeeds.max;
-  }
-
-  get #isStarting(): boolean {
-    return [...this.#feeds].some((feed) => !feed.hasReceived && this.#host.openFeeds.has(feed));
-  }
-
-  #add(group: readonly Followed[], isNew = false): Feed {
-    const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
-    const { asked } = group[0] as Followed;
-    const view = JSON.stringify([asked.match, viewOf(asked)]);
-    const feed: Feed = { names: [], streams, view, stop: new AbortController(), isNew };
-    this.#feeds.add(feed);
-    return feed;
-  }
-
-  #enqueue(groups: readonly Followed[][]): void {
-    for (const group of groups) this.#queue.push(this.#add(group, true));
-    this.#openQueued();
-  }
-
-  #openQueued(): void {
-    while (this.#queue.length > 0 && !(this.#isCrowded && this.#isStarting)) {
-      const feed = this.#queue.shift() as Feed;
-      if (this.#feeds.has(feed)) void this.#open(feed);
-    }
-    if (this.#paused.length === 0 || this.#isStarting) return;
-    const views = this.#paused.map(({ view }) => view);
-    this.#gather((feed) => views.includes(feed.view));
-  }
-
-  #openAll(streams: Iterable<Followed>): void {
-    for (const group of shareOut(streams)) void this.#open(this.#add(group));
-  }
-
-  /** Requests each stream alone, because the response does not say which of them it concerns. */
-  #split(feed: Feed): void {
-    const groups = [...feed.streams.values()].map((followed) => [followed]);
-    this.#stop(feed);
-    this.#enqueue(groups);
-  }
-
-  async #open(feed: Feed): Promise<void> {
+  async #request(feed: Feed): Promise<void> {
     const group = [...feed.streams.values()];
-    feed.names = [...feed.streams.keys()];
-    this.#host.openFeeds.add(feed);
     this.#updateTimeout();
     // A new response reports only streams that are still stale. For the others, staleness ends at its head.
     for (const followed of group.filter(({ stale }) => stale)) {
@@ -200,19 +125,7 @@ export class EventStreams {
     } catch (error) {
       if (!signal.aborted) this.#lose({ reason: reasonOf(error) });
     }
-    this.#host.openFeeds.delete(feed);
-    this.#openQueued();
     this.#updateTimeout();
-  }
-
-  #stop(feed: Feed): void {
-    this.#feeds.delete(feed);
-    this.#abort(feed);
-  }
-
-  #abort(feed: Feed): void {
-    this.#host.openFeeds.delete(feed);
-    feed.stop.abort();
   }
 
   async #refuse(feed: Feed, response: Response): Promise<void> {
@@ -225,9 +138,9 @@ export class EventStreams {
       isFromProxy(refusal)
     )
       throw new Error(refusal.detail);
-    if (!this.#feeds.has(feed)) return;
-    if (feed.names.length > 1) return this.#split(feed);
-    this.#feeds.delete(feed);
+    if (!this.#pool.feeds.has(feed)) return;
+    if (feed.names.length > 1) return this.#pool.split(feed);
+    this.#pool.feeds.delete(feed);
     for (const { asked } of feed.streams.values())
       this.#host.onMessage({ ...refusal, ref: asked.ref }, 0);
   }
@@ -241,8 +154,8 @@ export class EventStreams {
       feed.hasReceived ||= blocks.some(({ data }) => data); // A proxy may respond with a page of its own.
       this.#updateTimeout(true);
       this.#host.onAlive();
-      for (const block of blocks) if (this.#feeds.has(feed)) this.#take(feed, block);
-      this.#openQueued();
+      for (const block of blocks) if (this.#pool.feeds.has(feed)) this.#take(feed, block);
+      this.#pool.openQueued();
     }
     if (!feed.stop.signal.aborted)
       this.#lose({ reason: "the SSE connection ended", retryAfter: feed.retryAfter });
@@ -268,7 +181,7 @@ export class EventStreams {
     const tell = (more?: object) => this.#host.onMessage({ ...told, ...more }, data.length);
     feed.retryAfter = undefined;
     if (event === "gap" && told.stream === undefined) {
-      this.#stop(feed);
+      this.#pool.stop(feed);
       tell({ ref });
       return;
     }
@@ -301,23 +214,14 @@ export class EventStreams {
     const isStart = [...feed.streams.values()].some(({ place }) => !place);
     feed.retryAfter = undefined;
     if (isStart && feed.names.length > 1 && (data.search || addLosses(undefined, data))) {
-      this.#split(feed);
+      this.#pool.split(feed);
       return;
     }
     for (const [stream, place] of readId(id, feed.names)) {
       const followed = feed.streams.get(stream);
       if (followed) this.#moveTo(followed, place, data);
     }
-    if (feed.isNew && this.#feeds.size > 1) this.#combineSoon(feed);
-    feed.isNew = false;
-  }
-
-  #combineSoon(feed: Feed): void {
-    if (this.#isCrowded && [...this.#feeds].some((one) => one !== feed && one.view === feed.view)) {
-      this.#abort(feed);
-      this.#paused.push(feed);
-    }
-    this.#gatherSoon();
+    this.#pool.settle(feed);
   }
 
   #moveTo(followed: Followed, place: Place, data: PositionData): void {
@@ -352,8 +256,8 @@ export class EventStreams {
   #meetGap(feed: Feed, gap: GapSignal): void {
     const followed = feed.streams.get(topicOf(gap));
     feed.streams.delete(topicOf(gap));
-    this.#stop(feed);
-    this.#openAll(feed.streams.values());
+    this.#pool.stop(feed);
+    this.#pool.openAll(feed.streams.values());
     if (followed) this.#host.onMessage({ ...gap, ref: followed.asked.ref }, 0);
   }
 
@@ -361,7 +265,7 @@ export class EventStreams {
   #end(feed: Feed, end: StreamEnded): void {
     const followed = feed.streams.get(end.stream);
     feed.streams.delete(end.stream);
-    if (feed.streams.size === 0) this.#stop(feed);
+    if (feed.streams.size === 0) this.#pool.stop(feed);
     if (followed) this.#host.onMessage({ ...end, ref: followed.asked.ref }, 0);
   }
 
@@ -379,26 +283,9 @@ export class EventStreams {
         ...log,
         ...viewOf(followed.asked),
       } as SubscriptionRequest;
-      this.#queue.push(this.#add([{ ...followed, asked, place: undefined }], true));
+      this.#pool.enqueue([[{ ...followed, asked, place: undefined }]]);
     }
-    this.#feeds.delete(feed);
-  }
-
-  #gatherSoon(): void {
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = undefined;
-      this.#gather(() => true);
-    }, gatherEvery);
-  }
-
-  /** Replaces these feeds, apart from those that are starting, by as few as possible. */
-  #gather(includes: (feed: Feed) => boolean): void {
-    const isSettled = ({ streams, isNew }: Feed) =>
-      !isNew && [...streams.values()].every(({ isAccepted, place }) => isAccepted && place);
-    const settled = [...this.#feeds].filter(includes).filter(isSettled);
-    this.#paused = [];
-    for (const feed of settled) this.#stop(feed);
-    this.#openAll(settled.flatMap(({ streams }) => [...streams.values()]));
+    this.#pool.feeds.delete(feed);
   }
 
   #tellIfLive(followed: Followed): void {
