@@ -80,7 +80,7 @@ export class ChaosRun {
   get #actions() {
     const weighted = [
       [5, () => this.#open(this.#pick(Object.keys(viewKinds)), this.#room())],
-      [2, () => this.#openAgain(this.#pick([...this.#views].filter(({ kind }) => kind === "table" || kind === "pattern")))],
+      [2, () => this.#openAgain()],
       [2, () => this.#close(this.#pick([...this.#views]))],
       [4, () => this.#publish(this.#room())],
       [3, () => this.#publishAsOperator(this.#room())],
@@ -107,7 +107,9 @@ export class ChaosRun {
     if (kind === "subscription") view.own = this.#publish(room);
   }
 
-  #openAgain(view) {
+  /** Opens another view of a table. */
+  #openAgain() {
+    const view = this.#pick([...this.#views].filter(({ kind }) => kind === "table" || kind === "pattern"));
     if (view && !this.#left.has(view.room)) this.#open(view.kind, view.room);
   }
 
@@ -161,6 +163,7 @@ export class ChaosRun {
     const stranger = Object.assign(new Backend(), { user: "bob" });
     this.#guest = { token: this.#random.chance(0.5) ? stranger.token : () => null, views: [] };
     await this.#renew();
+    this.#openAgain();
   }
 
   async #logIn() {
