@@ -130,6 +130,20 @@ it("a view that opens during another's refusal makes its own attempt", async (t)
 describe("a shared table", () => {
   const gateway = sharedGateway();
 
+  it("serves filters that differ only in their order", async (t) => {
+    const client = connect(t, gateway);
+    await put(gateway, "ordered", "a", { x: 1, y: 2 });
+    const filters = [
+      { key: "a", where: { x: 1, y: 2 } },
+      { where: { y: 2, x: 1 }, key: ["a"] },
+    ];
+    const views = filters.map((options) => mountTable(t, client, "ordered", options).store.getSnapshot);
+
+    await until(() => views.every((view) => view().rows.size === 1), "the row");
+
+    assert.equal(views[0]().rows, views[1]().rows);
+  });
+
   it("updates the other views if one of them throws", async (t) => {
     const client = connect(t, gateway);
     const fail = () => {

@@ -14,10 +14,8 @@ const units: readonly (readonly [RegExp, number])[] = [
 export function parseDuration(text: string): number | undefined {
   let total = 0;
   let previous = Infinity;
-  for (const part of text
-    .trim()
-    .replace(/([a-z]) *(?=\d)/gi, "$1\0")
-    .split("\0")) {
+  const separated = text.trim().replace(/([a-z]) *(?=\d)/gi, "$1\0");
+  for (const part of separated.split("\0")) {
     const [, amount, name = ""] = /^(\d*\.\d+|\d+) *(\w+)$/.exec(part) ?? [];
     const length = units.find(([pattern]) => pattern.test(name))?.[1];
     // "6M" might mean six months.

@@ -64,7 +64,10 @@ export class TableHandle<Row> {
   ) {
     this.#open = () => new SharedTable(client, source, options);
     this.#tables = (tables.get(client) ?? new Map()) as Map<string, SharedTable<Row>>;
-    this.#id = JSON.stringify([source, viewOf(options)]);
+    // The order of keys and conditions does not matter.
+    this.#id = JSON.stringify([source, viewOf(options)], (name, value) =>
+      name === "key" || name === "where" ? [value].flat().sort() : value,
+    );
     this.#watcher = watcher;
     tables.set(client, this.#tables as Map<string, SharedTable<unknown>>);
     this.#admission = this.#enter(this.#acquire()).catch(watcher.onError);
