@@ -216,7 +216,9 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     await publish(gateway, "large", text(13 * mebibyte), { headers: json });
 
     const { events, next } = (await poll).json;
-    assert.deepEqual({ events, next }, { events: [], next: 1 });
+    // On a slow machine, the readers have stalled for 15 seconds by now, and the gateway makes room by disconnecting them.
+    if (events.length > 0) assert.match((await call(gateway, "GET", "/streamld/status")).text, /stalled-readers-disconnected/);
+    assert.deepEqual([events.map(({ sequence }) => sequence), next], events.length > 0 ? [[2], 2] : [[], 1]);
     for (const socket of stalled) socket.destroy();
     assert.equal((await call(gateway, "GET", at("large", "/events?after=1&wait=60"))).json.next, 2);
   });
