@@ -31,8 +31,11 @@ export function findSources(
   const trials = [named];
   for (const name of candidates.slice(0, trialsMax))
     trials.push(...trials.map((by) => [...by, name]));
+  const sources = steadinessOf(sample.groups(named), times).lasting;
   const scores = trials.map((by) => {
-    const share = steadyShare(sample.groups(by), times);
+    const { share, continuous } = steadinessOf(sample.groups(by), times);
+    // The states of a source divide its time, so at most one of them reports for most of the period.
+    if (by !== named && continuous <= sources) return -Infinity;
     // Sources that take turns are steady together too, so a steady split wins a tie.
     if (by !== named && share > 0.8) return 1 + share;
     return by === named ? share : share - 0.3;
@@ -79,22 +82,33 @@ function persists(values: Column): boolean {
   );
 }
 
-/** The share of the samples that lie about midway between their neighbors, in a series that spans most of the period. */
-function steadyShare(groups: readonly number[][], times: readonly number[]): number {
+/**
+ * A series is `lasting` if it spans most of the period. A sample of such a series is steady if it lies about midway
+ * between its neighbors, and `share` is that of the steady samples. If they cover most of the period, the series is
+ * `continuous`. Both `lasting` and `continuous` count series.
+ */
+function steadinessOf(groups: readonly number[][], times: readonly number[]) {
   const sorted = (values: readonly number[]) =>
     values.filter(Number.isFinite).sort((a, b) => a - b);
   const spanOf = (values: readonly number[]) => (values.at(-1) ?? 0) - (values[0] ?? 0);
   const period = spanOf(sorted(times));
+  let [lasting, continuous] = [0, 0];
   const verdicts = groups.flatMap((rows) => {
     const own = sorted(rows.map((row) => times[row] as number));
-    const isSteady = (time: number, index: number) => {
-      const [before, after] = [time - (own[index] as number), (own[index + 2] as number) - time];
-      return spanOf(own) > period / 2 && Math.abs(after - before) < before / 4;
-    };
+    const isLasting = spanOf(own) > period / 2;
+    if (isLasting) lasting += 1;
     // The first and the last sample have only one neighbor. A shorter series counts as unsteady.
-    return own.length < 4 ? rows.map(() => false) : own.slice(1, -1).map(isSteady);
+    if (own.length < 4 || !isLasting) return rows.map(() => false);
+    const intervals = own.slice(1).map((time, index) => time - (own[index] as number));
+    const areSteady = intervals.slice(1).map((after, index) => {
+      const before = intervals[index] as number;
+      return Math.abs(after - before) < before / 4;
+    });
+    const steady = intervals.filter((_, index) => areSteady[index - 1] || areSteady[index]);
+    if (steady.reduce((sum, interval) => sum + interval, 0) > period / 2) continuous += 1;
+    return areSteady;
   });
-  return shareOf(verdicts, Boolean);
+  return { share: shareOf(verdicts, Boolean), lasting, continuous };
 }
 
 /** The mean difference between consecutive values of a series. */
