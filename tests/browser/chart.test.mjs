@@ -131,7 +131,7 @@ describe("the chart view", () => {
     await page.getByLabel("Step").selectOption("1d");
     await page.reload();
 
-    await showsChart(page, "n, mean per day", "min 1.5 · max 7");
+    await showsChart(page, "n, mean per day (UTC)", "min 1.5 · max 7");
     await page.getByRole("button", { name: "Embed" }).click();
     assert.match(await page.locator(".plots code").innerText(), / time="\/date" aggregate="mean" step="1d" since="all">/);
   });

@@ -160,6 +160,23 @@ test("a total omits the step that the period cuts, and says so if it has no whol
   assert.deepEqual(sumsAt(25, 29.5).at(0), "Payload, sum per 10 seconds so far");
 });
 
+test("the unfinished step has a value at once, and is drawn unless it would look like a drop", () => {
+  const lineAfter = (seconds, now, aggregate, value = 1) => {
+    const table = tableOf(
+      seconds.map((second) => event(second, value)),
+      aggregate ? [""] : [],
+    );
+    const [{ line }] = sceneOf(table, { now: 1000 * (start + now), since: -Infinity, until: Infinity }, { aggregate }).figures[0].lines;
+    return [line.buckets.map(({ last }) => last), line.tip?.[1], line.current(1000 * (start + now)), line.current(1000 * (start + now + 9))];
+  };
+
+  assert.deepEqual(lineAfter([0, 1, 11], 12), [[2], undefined, 1, null]);
+  assert.deepEqual(lineAfter([0, 1, 11, 11, 11], 12), [[2], 3, 3, null]);
+  assert.deepEqual(lineAfter([0, 1], 35), [[2, 0, 0], 0, 0, null]);
+  assert.deepEqual(lineAfter([0, 11, 11], 12, "sum", -5), [[-5], -10, -10, null]);
+  assert.deepEqual(lineAfter([0, 35], 12), [[1, 0, 0], 1, 1, 1], "an event that is dated slightly ahead");
+});
+
 test("values are rounded, but keep four significant digits and the differences within a plot", () => {
   for (const [value, spread, unit, decimals, text] of [
     [153.718708811284, 100, undefined, undefined, "153.72"],
@@ -223,6 +240,21 @@ for (const [name, expected, make] of [
   ["a short recording", "/n by  at /ts", (i) => event(0, { ts: 1.6e9 + i / 10, n: 1 })],
   ["an import in a slow loop", "/n by  at /date", (i) => event(3 * i, { date: dateOf(i), n: 1 })],
   ["a thermostat's cycle", "/n by  at stored", (i) => event(300 * i, { heating: i % 2 ? "ON" : "OFF", n: 1 })],
+  ["a state with long runs", "/n by  at stored", (i) => event(60 * i, { running: i % 40 < 20 ? "heat" : "idle", n: 1 })],
+  ["a rare state", "/n by  at stored", (i) => event(60 * i, { running: i % 50 < 4 ? "heat" : "idle", n: 1 })],
+  ["an import with a state", "/n by  at /ts", (i) => event(0, { ts: 1.6e9 + 60 * i, gear: "abc"[(i >> 4) % 3], n: 1 })],
+  [
+    "the states of named devices",
+    "/n by /device at stored",
+    (i) => times(3, (k) => event(60 * i + k, { device: `d${k}`, running: k > 0 && i % 40 < 12 ? "heat" : "idle", n: 1 })),
+  ],
+  [
+    "the states of unnamed sources",
+    "/n by /x at stored",
+    (i) => times(2, (k) => event(60 * i + k, { running: i % 60 < 30 ? "heat" : "idle", x: `x${k}`, n: 1 })),
+  ],
+  ["a source with an outage", "/n by /x at stored", (i) => times(i > 40 && i < 70 ? 1 : 2, (k) => event(60 * i + k, { x: `x${k}`, n: 1 }))],
+  ["sources with different rates", "/n by /x at stored", (i) => times(i % 10 ? 1 : 2, (k) => event(60 * i + k, { x: `x${k}`, n: 1 }))],
   ["irregular turns", "/n by  at stored", (i) => event(i * i + (i % 7) * 60 * i, { door: "ab"[i % 2], n: 1 })],
   ["turns within batches", "/n by  at stored", (i) => times(2, (k) => event(10 * i, { x: "ab"[k], n: 1 }))],
   ["batches with their own time", "/n by /x at stored", (i) => times(2, (k) => event(10 * i + 3, { ts: start + 10 * i, x: "ab"[k], n: 1 }))],

@@ -1,5 +1,6 @@
 // Reduces each bucket to one value: an aggregate of a field, or the count of events.
 
+import { Line } from "./line.js";
 import { type Bucket, bucketOf, type Period, type Range, type Table } from "./table.js";
 
 export const aggregates: Readonly<Record<string, (bucket: Bucket) => number>> = {
@@ -16,9 +17,11 @@ export function flatten(bucket: Bucket, measure: (bucket: Bucket) => number): Bu
   return { ...bucket, nulls: 0, min: value, max: value, first: value, last: value };
 }
 
+type Steps = ReturnType<typeof totaledSteps>;
+
 /**
- * Returns the starts of the first and the last step that get a count or a sum. A step that the period or the present
- * cuts would look like a drop, so it is drawn only as long as no whole step has data.
+ * Returns the starts of the first and the last step that get a count or a sum, and the time until which the totals are
+ * known. A step that the start of the period cuts would look like a drop, so it counts only if no whole step has data.
  */
 export function totaledSteps(
   { stepMs, extent }: Table,
@@ -26,24 +29,26 @@ export function totaledSteps(
   range: Range,
 ) {
   const startOf = (time: number) => Math.floor(time / stepMs) * stepMs;
-  const end = startOf(Math.min(range[1], until - 1, Math.max(now, extent[1])));
+  const isForecast = extent[1] > now + 60_000;
+  const knownUntil = Math.min(until, isForecast ? Infinity : Math.max(now, extent[1]));
   const first = Math.max(startOf(extent[0]), -startOf(-since));
-  const cutAt = Math.min(until, extent[1] > now + 60_000 ? Infinity : now);
-  const last = Math.min(end, startOf(cutAt) - stepMs);
-  const isPartial = first > Math.min(last, extent[1]);
-  return isPartial ? { first: -Infinity, last: end, isPartial } : { first, last, isPartial };
+  const last = startOf(Math.min(range[1], until - 1, Math.max(now, extent[1])));
+  const isPartial = first > Math.min(last, startOf(knownUntil) - stepMs, extent[1]);
+  return { first: isPartial ? -Infinity : first, last, knownUntil, stepMs, isPartial };
 }
 
 /** After the first event of a series, a step without events has the total 0. */
-export function* totalsOf(
+export function lineOfTotals(
   series: ReadonlyMap<number, Bucket>,
-  stepMs: number,
-  { first, last }: { readonly first: number; readonly last: number },
+  { first, last, knownUntil, stepMs }: Steps,
   measure: (bucket: Bucket) => number,
-) {
+): Line {
   const earliest = [...series.keys()].reduce((a, b) => Math.min(a, b));
+  const totals: Bucket[] = [];
   for (let start = Math.max(first, earliest); start <= last; start += stepMs) {
     const bucket = series.get(start);
-    yield bucketOf(start, bucket ? (bucket.count > 0 ? measure(bucket) : null) : 0);
+    totals.push(bucketOf(start, bucket ? (bucket.count > 0 ? measure(bucket) : null) : 0));
   }
+  const newest = last + stepMs > knownUntil ? totals.pop() : undefined;
+  return new Line(totals, stepMs, { unfinished: newest && { ...newest, lastAtMs: knownUntil } });
 }

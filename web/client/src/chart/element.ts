@@ -137,8 +137,7 @@ export class ChartElement extends Base implements StreamldChartElement {
     clearTimeout(this.#timer);
     // The period slides, and the page's colours can change, even if no event arrives.
     this.#timer = setTimeout(() => this.#draw(), 1000);
-    feed.checkClock();
-    feed.table?.dropBefore(feed.period.since);
+    feed.advance();
     if (!document.hidden || !feed.table)
       this.#view?.show(
         feed,

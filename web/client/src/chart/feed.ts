@@ -6,11 +6,13 @@ import type { StreamldError } from "../index.js";
 import type { EventPage } from "../records.js";
 import { reopenAfterRenewal } from "../renewals.js";
 import type { StreamReaderOptions } from "../stream_reader.js";
+import { silenceMs, silenceTimeout } from "../timeouts.js";
 import { type Cancel, watchdog } from "../timers.js";
-import type { StreamEvent, SubscriptionState } from "../types.js";
+import type { Client, StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";
 import { borrowClient } from "./clients.js";
+import { FeedClock } from "./clock.js";
 import { type Choices, choose } from "./defaults.js";
 import { loadTable } from "./load.js";
 import { Palette } from "./palette.js";
@@ -18,14 +20,15 @@ import { type Access, Requests } from "./requests.js";
 import { Sample } from "./sample.js";
 import { compare, idOf } from "./scene.js";
 import { resolveTime, type Settings } from "./settings.js";
-import { type BucketsResponse, groupsMax, type Table } from "./table.js";
+import { type BucketsResponse, groupsMax, type Period, type Table } from "./table.js";
 
 /** A stream with fewer events is young, and its defaults can still change. */
 const sampleSize = 500;
-const clockJumpMs = 5000;
 const connectingMaxMs = 3000;
 /** The events of a transaction appear later than their time of storage. */
 const commitDelayMaxMs = 60_000;
+/** A client notices within this time that its connection carries no data. */
+const silenceMaxMs = silenceMs + 10_000;
 const feedStates = {
   "catching-up": "loading",
   recovering: "loading",
@@ -45,6 +48,7 @@ export class Feed {
   advice: readonly string[] = [];
   palette = new Palette();
   readonly settings: Settings;
+  readonly clock = new FeedClock();
   readonly #access: Access;
   readonly #requests: Requests;
   readonly #width: number;
@@ -55,9 +59,6 @@ export class Feed {
   #failures = 0;
   #received = 0;
   #loadedAt = 0;
-  /** How many milliseconds the gateway's clock is ahead of the browser's. */
-  #clockOffset = 0;
-  #clockOrigin = clockOrigin();
   /** How far ahead of the present a payload time can be without being a mistake. */
   #leadMs = Infinity;
 
@@ -72,9 +73,9 @@ export class Feed {
     else this.#start(0);
   }
 
-  /** A period without an end slides with the gateway's clock. A missing bound is infinite. */
-  get period() {
-    const now = Date.now() + this.#clockOffset;
+  /** A period without an end slides with the gateway's clock while the feed is live. A missing bound is infinite. */
+  get period(): Period {
+    const now = this.clock.knownUntil;
     const { until } = this.settings;
     const since = resolveTime(this.choices?.since, until ? this.#loadedAt : now) ?? -Infinity;
     return { now, since, until: resolveTime(until, this.#loadedAt) ?? Infinity };
@@ -83,15 +84,16 @@ export class Feed {
   close(): void {
     this.#attempt.abort();
     this.#cancelReopening?.();
+    this.clock.isLive = false;
   }
 
-  /** Loads again after the browser's clock has been set or the machine has slept, because the offset is then unknown. */
-  checkClock(): void {
-    const jump = clockOrigin() - this.#clockOrigin;
-    if (Math.abs(jump) < clockJumpMs) return;
-    this.#clockOrigin += jump;
-    this.#clockOffset -= jump;
-    if (this.table && this.state !== "stopped") this.#start(0);
+  /** Slides the period. After the machine has slept or its clock has been set, the feed loads again. */
+  advance(): void {
+    if (!this.clock.tick() && this.table && this.state !== "stopped") {
+      this.#start(0);
+      this.#setState("loading");
+    }
+    this.table?.dropBefore(this.period.since);
   }
 
   #start(delayMs: number): void {
@@ -139,8 +141,7 @@ export class Feed {
       return this.#load(sample, { ...choices, since: "all" }, signal);
     signal.throwIfAborted();
     this.#loadedAt = response.nowMs;
-    this.#clockOffset = response.nowMs - Date.now();
-    this.#clockOrigin = clockOrigin();
+    this.clock.set(response.nowMs);
     this.choices = choices;
     this.guesses = describeGuesses(this.settings, choices);
     this.advice = advise(this.settings, sample, choices);
@@ -172,12 +173,13 @@ export class Feed {
       gap: "stop" as const,
       signal,
       onEvent: (event: StreamEvent) => {
-        const { now, since, until } = this.period;
-        table.add(event, since, until, now + this.#leadMs);
+        const { since, until } = this.period;
+        table.add(event, since, until, this.clock.now + this.#leadMs);
+        this.clock.confirm(event.createdAtMs);
         this.#received += 1;
         this.#changed();
       },
-      onState: this.#watchState(signal),
+      onState: this.#watchState(client, signal),
       onStale: (isStale: boolean) => table.incomplete[isStale ? "add" : "delete"]("stale"),
     };
     table.incomplete.delete("stale"); // The subscription reports it again if it still applies.
@@ -189,12 +191,19 @@ export class Feed {
   }
 
   /** Returns the listener for a new subscription. Connecting counts as a lost connection only if it lasts. */
-  #watchState(signal: AbortSignal): (state: SubscriptionState) => void {
+  #watchState(client: Partial<Client>, signal: AbortSignal): (state: SubscriptionState) => void {
     const watch = watchdog(() => signal.aborted || this.#setState("disconnected"));
     watch(connectingMaxMs);
     return (state) => {
       watch(state === "connecting" ? connectingMaxMs : undefined);
-      if (signal.aborted || state === "connecting") return;
+      if (signal.aborted) return;
+      // The client reports the reason for a loss after it has told its subscriptions.
+      if (state === "connecting" && this.clock.isLive)
+        queueMicrotask(() => {
+          if (client.status?.reason === silenceTimeout.reason) this.clock.retract(silenceMaxMs);
+        });
+      this.clock.isLive = state === "live" || state === "closed";
+      if (state === "connecting") return;
       if (state === "live") this.#failures = 0;
       this.#setState(feedStates[state]);
     };
@@ -243,9 +252,6 @@ export class Feed {
     this.#changed();
   }
 }
-
-/** Changes only if the clock is set, or if the machine sleeps. */
-const clockOrigin = (): number => Date.now() - performance.now();
 
 function findMistake({ stream, match, aggregate }: Settings): string | undefined {
   if (!stream === !match) return "set either the attribute stream or match";

@@ -22,6 +22,8 @@ interface Content {
   readonly unit?: string | undefined;
   readonly decimals?: number | undefined;
   readonly range: Range;
+  /** The time axis has days in UTC. */
+  readonly isUtc?: boolean;
   /** The time of the legend's values while the user points at none. */
   readonly now: number;
 }
@@ -53,8 +55,9 @@ export class Figure {
     this.#content = content;
     const visible = content.lines.filter(({ id }) => !content.hidden.includes(id));
     const buckets = visible.flatMap(({ line }) => line.buckets);
-    const low = buckets.reduce((least, { min }) => Math.min(least, min), Infinity);
-    const high = buckets.reduce((most, { max }) => Math.max(most, max), -Infinity);
+    const tips = visible.flatMap(({ line }) => line.tip?.[1] ?? []);
+    const low = buckets.reduce((least, { min }) => Math.min(least, min), Math.min(...tips));
+    const high = buckets.reduce((most, { max }) => Math.max(most, max), Math.max(...tips));
     const absence =
       visible.length < content.lines.length ? "The values are hidden" : "No values in this period";
     const format = formatOf(content.unit, content.decimals, high - low);
@@ -62,7 +65,7 @@ export class Figure {
     this.#extremes = low > high ? absence : `min ${format(low)} · max ${format(high)}`;
     this.element.setAttribute("aria-label", content.title);
     setText(this.#title, content.title);
-    this.#plot.show(visible, content.range, [low, high]);
+    this.#plot.show(visible, content.range, [low, high], content.isUtc);
     this.#showValues();
   }
 
@@ -83,11 +86,12 @@ export class Figure {
     const values = lines.map(({ line }, index) => {
       const shown =
         position === undefined ? [line.current(now)] : [buckets[index]?.min, buckets[index]?.max];
-      return (
-        [...new Set(shown)]
-          .flatMap((value) => (typeof value === "number" ? this.#format(value) : []))
-          .join(" to ") || "–"
-      );
+      const text = [...new Set(shown)]
+        .flatMap((value) => (typeof value === "number" ? this.#format(value) : []))
+        .join(" to ");
+      const isUnfinished =
+        line.unfinished && (position === undefined || buckets[index] === line.unfinished);
+      return text ? text + (isUnfinished ? " so far" : "") : "–";
     });
     // The values belong to the times of their samples, not to that of the cursor.
     const times = buckets.flatMap((bucket) => (bucket ? [bucket.firstAtMs, bucket.lastAtMs] : []));

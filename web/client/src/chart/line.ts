@@ -9,6 +9,8 @@ export type Point = readonly [time: number, value: number];
 const intervalsMax = 5;
 /** Shorter pauses are common on a busy machine. */
 const outageMinMs = 2000;
+/** A feed whose events are complete only until an earlier time has been interrupted. */
+export const lagMaxMs = 3000;
 /** How many intervals on either side show the rate of a publisher that has slowed down. */
 const neighbours = 10;
 
@@ -19,16 +21,28 @@ const usualOf = (intervals: readonly number[]): number => quantile(intervals, 0.
 const holdsRun = ({ count, firstAtMs, lastAtMs }: Bucket) =>
   count > 3 && lastAtMs - firstAtMs > 10_000;
 
+interface LineOptions {
+  /** The line has one point in the middle of each bucket. */
+  readonly isAggregated?: boolean;
+  readonly unfinished?: Bucket | undefined;
+}
+
 export class Line {
   readonly buckets: readonly Bucket[];
+  /** The total of the step after `buckets`, from its start to the time until which it is known. */
+  readonly unfinished: Bucket | undefined;
   /** The time from each bucket's last sample to the next bucket's first. */
   readonly #intervals: readonly number[];
   readonly #usual: number;
   readonly #stepMs: number;
   readonly #isAggregated: boolean;
 
-  /** An aggregated line has one point in the middle of each bucket. */
-  constructor(buckets: Iterable<Bucket>, stepMs: number, isAggregated = false) {
+  constructor(
+    buckets: Iterable<Bucket>,
+    stepMs: number,
+    { isAggregated = false, unfinished }: LineOptions = {},
+  ) {
+    this.unfinished = unfinished;
     this.#isAggregated = isAggregated;
     this.buckets = [...buckets].sort((a, b) => a.firstAtMs - b.firstAtMs);
     this.#intervals = this.buckets
@@ -36,6 +50,13 @@ export class Line {
       .map(({ firstAtMs }, index) => firstAtMs - (this.buckets[index] as Bucket).lastAtMs);
     this.#usual = usualOf(this.#intervals);
     this.#stepMs = stepMs;
+  }
+
+  /** The point of the unfinished step. It is omitted while it is smaller than the previous one, and so no false drop. */
+  get tip(): Point | undefined {
+    const { firstAtMs = 0, last = null } = this.unfinished ?? {};
+    const previous = this.buckets.at(-1)?.last ?? 0;
+    return last !== null && Math.abs(last) >= Math.abs(previous) ? [firstAtMs, last] : undefined;
   }
 
   /** Returns the runs of connected points. */
@@ -54,6 +75,8 @@ export class Line {
 
   /** Returns the last value, unless the series has fallen silent. */
   current(now: number): number | null {
+    if (this.unfinished)
+      return now - this.unfinished.lastAtMs > lagMaxMs ? null : this.unfinished.last;
     const index = this.buckets.filter(({ firstAtMs }) => firstAtMs <= now + 60_000).length - 1; // Skips forecasts.
     const newest = this.buckets[index];
     if (!newest) return null;
@@ -65,11 +88,15 @@ export class Line {
 
   /** Returns the nearest bucket if the line passes through this time, or comes within `toleranceMs` of it. */
   bucketAt(time: number, toleranceMs: number): Bucket | undefined {
+    const { firstAtMs: from = Infinity, lastAtMs: to = 0 } = this.unfinished ?? {};
+    if (time >= from - this.#stepMs / 2)
+      return time <= to + toleranceMs ? this.unfinished : undefined;
     const index = this.buckets.filter(({ firstAtMs }) => firstAtMs <= time).length - 1;
     const [before, after] = [this.buckets[index], this.buckets[index + 1]];
     const back = time - (before?.lastAtMs ?? -Infinity);
     const ahead = (after?.firstAtMs ?? Infinity) - time;
-    if (Math.min(back, ahead) > toleranceMs && !this.#joinsNext(index)) return undefined;
+    const isJoined = this.#joinsNext(index) || (!after && this.unfinished);
+    if (Math.min(back, ahead) > toleranceMs && !isJoined) return undefined;
     return back <= ahead ? before : after;
   }
 

@@ -15,6 +15,7 @@ export class Plot {
     if (width > 0) this.#plot.setSize({ width, height });
   });
   #lines: readonly NamedLine[] = [];
+  #isUtc = false;
 
   /** The overlay covers the area within the axes. */
   constructor(overlay: HTMLElement) {
@@ -23,8 +24,9 @@ export class Plot {
     this.#observer.observe(this.element);
   }
 
-  show(lines: readonly NamedLine[], times: Range, [low, high]: Range): void {
+  show(lines: readonly NamedLine[], times: Range, [low, high]: Range, isUtc = false): void {
     this.#lines = lines;
+    this.#isUtc = isUtc;
     this.#plot.setData([[...times], low <= high ? [low, high] : [null, null]]);
   }
 
@@ -38,6 +40,8 @@ export class Plot {
   }
 
   #options(): uPlot.Options {
+    const dateOf = (at: number) =>
+      this.#isUtc ? uPlot.tzDate(new Date(at), "Etc/UTC") : new Date(at);
     const text = { stroke: () => this.#textColour(75), font: "11px system-ui, sans-serif" };
     const rule = { stroke: () => this.#textColour(12), width: 1 };
     const x: uPlot.Axis = {
@@ -46,7 +50,7 @@ export class Plot {
       ticks: { ...rule, size: 4 },
       space: 70,
       size: 26,
-      values: (_, ticks, __, ___, step) => ticks.map((at) => formatTick(at, step)),
+      values: (_, ticks, __, ___, step) => ticks.map((at) => formatTick(+dateOf(at), step)),
     };
     const y: uPlot.Axis = {
       ...text,
@@ -59,6 +63,7 @@ export class Plot {
       width: 300,
       height: 150,
       ms: 1,
+      tzDate: dateOf,
       padding: [8, 24, 0, 0],
       legend: { show: false },
       cursor: { show: false },
@@ -93,6 +98,12 @@ function drawLine(plot: uPlot, { line, style }: NamedLine, textColour: string): 
       dots.arc(x, y, radius, 0, 2 * Math.PI);
     });
   }
+  const ring = new Path2D(); // Marks the unfinished step.
+  if (line.tip) {
+    const [x, y] = [plot.valToPos(line.tip[0], "x", true), plot.valToPos(line.tip[1], "y", true)];
+    if (line.buckets.at(-1)?.count) strokes.lineTo(x, y);
+    ring.arc(x, y, 2 * radius, 0, 2 * Math.PI);
+  }
   ctx.save();
   Object.assign(ctx, {
     strokeStyle: colour,
@@ -100,6 +111,7 @@ function drawLine(plot: uPlot, { line, style }: NamedLine, textColour: string): 
     lineWidth: 1.5 * devicePixelRatio,
     lineJoin: "round",
   });
+  ctx.stroke(ring);
   ctx.setLineDash(dash.map((length) => length * devicePixelRatio));
   ctx.stroke(strokes);
   ctx.fill(dots);

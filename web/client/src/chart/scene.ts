@@ -1,6 +1,6 @@
 // Turns a table into what the chart shows: the range of the time axis, and named lines for each field.
 
-import { aggregates, flatten, totaledSteps, totalsOf } from "./aggregates.js";
+import { aggregates, flatten, lineOfTotals, totaledSteps } from "./aggregates.js";
 import { Line } from "./line.js";
 import { Palette } from "./palette.js";
 import type { Scalar } from "./payload.js";
@@ -12,7 +12,7 @@ import {
   type Range,
   type Table,
 } from "./table.js";
-import { fieldName, formatStep } from "./text.js";
+import { dayMs, fieldName, formatStep } from "./text.js";
 
 export interface NamedLine {
   /** All labels, as the attribute `hide` lists them. */
@@ -42,28 +42,26 @@ export function sceneOf(
 ) {
   const { fields } = table.query;
   const isCount = fields.length === 0;
-  const isTotal = isCount || aggregate === "sum";
   const measure = isCount ? ({ count }: Bucket) => count : aggregates[aggregate ?? ""];
-  let range = rangeOf(table.extent, period);
-  if (isTotal) {
-    table.fit(...range, Math.min(table.query.steps, bucketsMax / table.groups.size));
-    range = [Math.floor(range[0] / table.stepMs) * table.stepMs, range[1]];
-  }
+  const isTotal = isCount || aggregate === "sum";
+  const range = isTotal ? fitTotals(table, period) : rangeOf(table.extent, period);
   const { stepMs } = table;
   const totals = isTotal ? totaledSteps(table, period, range) : undefined;
   const lineOf = (series: ReadonlyMap<number, Bucket>): Line => {
     if (!measure) return new Line(series.values(), stepMs);
-    if (totals) return new Line(totalsOf(series, stepMs, totals, measure), stepMs);
+    if (totals) return lineOfTotals(series, totals, measure);
     return new Line(
       [...series.values()].map((one) => flatten(one, measure)),
       stepMs,
-      true,
+      { isAggregated: true },
     );
   };
   const groups = [...table.groups.values()].sort((a, b) => compare(idOf(a), idOf(b)));
   const styles = palette.assign(groups.map(({ labels }) => JSON.stringify(labels)));
-  const per = ` per ${formatStep(stepMs)}${totals?.isPartial ? " so far" : ""}`;
-  const suffix = isCount ? per : measure ? `, ${aggregate}${per}` : "";
+  // The gateway's days start at midnight in UTC.
+  const isUtc = measure !== undefined && stepMs >= dayMs;
+  const { per, soFar, zone } = describeStep(stepMs, isUtc, totals?.isPartial);
+  const suffix = measure ? (isCount ? "" : `, ${aggregate}`) + per + zone + soFar : "";
   const figures = (isCount ? ["Events"] : fields.map(fieldName)).map((name, field) => ({
     title:
       (titleOf(labels, field, fields.length, name) ?? [...commonLabels(groups), name].join(" ")) +
@@ -72,20 +70,42 @@ export function sceneOf(
       const series = group.series[field];
       if (!series?.size) return [];
       // Without labels, the plots have no series in common.
-      const id = group.labels.length > 0 ? idOf(group) : name + (isCount ? per : "");
+      const id = group.labels.length > 0 ? idOf(group) : name + (isCount ? per + soFar : "");
       return [{ id, name: nameOf(group, groups), style: styles[index] ?? 0, line: lineOf(series) }];
     }),
   }));
   // An event with several fields is one sample.
   const samplesOf = ({ series }: Group) =>
     Math.max(...series.map((one) => sum([...one.values()].map(({ count }) => count))));
-  return { range, figures: groups.length > 0 ? figures : [], samples: sum(groups.map(samplesOf)) };
+  return {
+    range,
+    isUtc,
+    figures: groups.length > 0 ? figures : [],
+    samples: sum(groups.map(samplesOf)),
+  };
 }
 
-/** Unless the period is fixed, the axis starts with the data, so that a new stream does not crowd into a corner. */
-function rangeOf([first, last]: Range, { now, since, until }: Period): Range {
+const describeStep = (stepMs: number, isUtc: boolean, isPartial = false) => ({
+  per: ` per ${formatStep(stepMs)}`,
+  zone: isUtc ? " (UTC)" : "",
+  soFar: isPartial ? " so far" : "",
+});
+
+/** Each step of the range gets a total, so the steps must be few enough. By time of storage, they reach the present. */
+function fitTotals(table: Table, period: Period): Range {
+  const [from, to] = rangeOf(table.extent, period, table.query.time === "stored");
+  table.fit(from, to, Math.min(table.query.steps, bucketsMax / table.groups.size));
+  return [Math.floor(from / table.stepMs) * table.stepMs, to];
+}
+
+/**
+ * Unless the period is fixed, the axis starts with the data, so that a new stream does not crowd into a corner. A
+ * period without a start also ends with the data, unless it `reachesNow`.
+ */
+function rangeOf([first, last]: Range, { now, since, until }: Period, reachesNow = false): Range {
   if (Number.isFinite(until - since)) return [since, until];
-  const to = since === -Infinity && first <= last ? last : Math.max(now, last);
+  const endsWithData = since === -Infinity && first <= last && !reachesNow;
+  const to = endsWithData ? last : Math.max(Math.min(now, until), last);
   return [Math.min(first, Math.max(since, to - 60_000)), to];
 }
 

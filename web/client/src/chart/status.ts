@@ -4,11 +4,11 @@ import type { Feed } from "./feed.js";
 import { groupsMax } from "./table.js";
 import { fieldName, plural } from "./text.js";
 
-export const describeState = ({ state, error, period, table }: Feed): string =>
+export const describeState = ({ state, error, period, clock, table }: Feed): string =>
   ({
     loading: "Loading…",
     missing: "Waiting for the stream, which does not exist",
-    live: period.until < period.now ? "Past period" : "Live",
+    live: period.until < clock.now ? "Past period" : "Live",
     ended: "The stream is closed",
     disconnected: table
       ? "No connection"

@@ -16,6 +16,7 @@ const labelBytesMax = 4096;
 const stepsMs = [5, 10, 50, 100, 500, 1e3, 5e3, 1e4, 3e4, 6e4, 3e5, 6e5, 18e5, 36e5, 108e5];
 
 export type Range = readonly [from: number, to: number];
+/** `now` is the present, or the time at which the feed lost its connection. */
 export type Period = Readonly<Record<"now" | "since" | "until", number>>;
 
 export interface Bucket {

@@ -1,4 +1,4 @@
-// The words and numbers that a chart shows. Times are in the browser's zone.
+// The words and numbers that a chart shows. Times are in the browser's zone, unless they are dates.
 
 import { namesOf } from "./payload.js";
 
@@ -11,7 +11,7 @@ const day = dateFormat({ day: "numeric", month: "short" });
 const minute = dateFormat({ timeStyle: "short" });
 const second = dateFormat({ timeStyle: "medium" });
 const fraction = dateFormat({ minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });
-const dayMs = 86_400_000;
+export const dayMs = 86_400_000;
 
 const dateAndTime = dateFormat({ dateStyle: "medium", timeStyle: "medium" });
 const utcDate = dateFormat({ dateStyle: "medium", timeZone: "UTC" });

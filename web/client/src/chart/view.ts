@@ -3,6 +3,7 @@
 import { part, setText } from "./dom.js";
 import type { Feed } from "./feed.js";
 import { type Actions, Figure } from "./figure.js";
+import { lagMaxMs } from "./line.js";
 import { sceneOf } from "./scene.js";
 import type { Appearance } from "./settings.js";
 import { describeOmissions, describeState } from "./status.js";
@@ -57,7 +58,7 @@ export class View {
   }
 
   show(feed: Feed, { labels, units, decimals, hidden, isZoomed }: Appearance): void {
-    const { table, state, period } = feed;
+    const { table, state, period, clock } = feed;
     const isLoading = !table && state === "loading";
     this.#host.setAttribute("aria-busy", `${isLoading}`);
     this.#state.dataset.state = state;
@@ -68,13 +69,16 @@ export class View {
     const scene =
       table &&
       sceneOf(table, period, { aggregate: feed.settings.aggregate, labels, palette: feed.palette });
-    const isPast = scene && scene.range[1] < period.now - 86_400_000;
+    const isPast = scene && scene.range[1] < clock.now - 86_400_000;
+    const isInterrupted = period.now < clock.now - lagMaxMs;
     setText(this.#notice, describeOmissions(feed));
     setText(this.#guesses, table ? feed.guesses : "");
     setText(this.#count, scene?.samples ? plural(scene.samples, "sample") : "");
     setText(
       this.#dates,
-      scene && (period.until < Infinity || isPast) ? formatPeriod(scene.range) : "",
+      scene && (period.until < Infinity || isPast || isInterrupted)
+        ? formatPeriod(scene.range)
+        : "",
     );
     this.#keepFigures(scene?.figures.length ?? 0);
     scene?.figures.forEach((content, index) => {
@@ -87,7 +91,8 @@ export class View {
         unit: units[units.length > 1 ? index : 0],
         decimals,
         range: scene.range,
-        now: Math.min(period.now, period.until),
+        isUtc: scene.isUtc,
+        now: Math.min(clock.now, period.until),
       });
     });
   }
