@@ -9,25 +9,39 @@ const usualMs = { api: 120, checkout: 190, search: 70, website: 35 };
 const minutesPerDay = 1440;
 
 /**
- * Stores one check per service and minute in a gateway on SQLite, and restarts it. One check in 100 is slow, and a few
- * fail. The response time of checkout doubled 11 days ago, and search has been silent for two hours.
+ * Returns one check per service and minute. One check in 100 is slow, and a few fail. The response time of checkout
+ * doubled 11 days ago, and it was down for five hours yesterday. Nobody checked the website for two days of last week,
+ * and search has been silent for two hours.
  */
-export async function seedChecks(gateway) {
+export function monthOfChecks() {
   const { real: random } = generator(101);
   const now = Math.floor(Date.now() / 1000);
-  const [checks, failures] = [[], []];
-  for (let age = 30 * minutesPerDay; age >= 0; age -= 1)
-    for (const [key, usual] of Object.entries(usualMs)) {
-      if (key === "search" && age < 120) continue;
-      const time = now - age * 60;
-      const doubling = key === "checkout" && age < 11 * minutesPerDay ? 2 : 1;
+  const dayOf = (time) => Math.floor(time / 86_400) - Math.floor(now / 86_400);
+  const isSkipped = (key, time) => (key === "search" && now - time < 7200) || (key === "website" && [-8, -9].includes(dayOf(time)));
+  const isOutage = (key, time) => key === "checkout" && dayOf(time) === -1 && time % 86_400 < 5 * 3600;
+  return Array.from({ length: 30 * minutesPerDay + 1 }, (_, minute) => now - (30 * minutesPerDay - minute) * 60).flatMap((time) =>
+    Object.entries(usualMs).flatMap(([key, usual]) => {
+      const doubling = key === "checkout" && dayOf(time) > -11 ? 2 : 1;
       const ms = usual * doubling * (0.8 + 0.4 * random()) + (random() < 0.01 ? 500 + 2500 * random() : 0);
-      const ok = age === 0 || random() > 0.0001;
-      checks.push({ key, payload: ok ? { ok, ms, time } : { ok, time } });
-      if (!ok) failures.push({ key, payload: { status: ["503", "000", "502"][failures.length % 3], time } });
-    }
-  await publishEnvelopes(gateway, "status.checks", checks);
-  await publishEnvelopes(gateway, "status.failures", failures);
+      const ok = !isOutage(key, time) && (time === now || random() > 0.00003);
+      return isSkipped(key, time) ? [] : { key, time, ok, ms };
+    }),
+  );
+}
+
+/** Stores the checks at their `time`, in seconds, in a gateway on SQLite, and restarts it. */
+export async function seedChecks(gateway, checks = monthOfChecks()) {
+  const failures = checks.filter(({ ok }) => !ok);
+  await publishEnvelopes(
+    gateway,
+    "status.checks",
+    checks.map(({ key, time, ok, ms = 20 }) => ({ key, payload: ok ? { ok, ms, time } : { ok, time } })),
+  );
+  await publishEnvelopes(
+    gateway,
+    "status.failures",
+    failures.map(({ key, time }) => ({ key, payload: { status: key === "api" ? "000" : "503", time } })),
+  );
 
   // A publisher cannot set the time of storage.
   await gateway.stop();
