@@ -47,8 +47,6 @@ describe("the guide to a live chart", () => {
     await guide.shell(`sed -i 's|${guide.url()}|http://127.0.0.1:${gatewayPort}|' sample.sh`);
     await guide.run();
 
-    await page.goto(`${site}/status.html`);
-    await shows(page, "#services td:first-child", "website");
     await page.goto(site);
     await shows(page, ".streamld-state", "Live");
     const count = page.getByText(/^\d\d,\d{3} samples/);

@@ -1,47 +1,94 @@
 // engines: sqlite
 // builds: release
-// tools: chromium
+// tools: chromium proxies
 //
-// web/examples/status.html in Chromium, fed by the script of docs/guides/live-chart.md or by a month of checks.
+// web/examples/status.html in Chromium, fed by the script of docs/guides/status-page.md or by a month of checks.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { describe, it } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { assertAccessible } from "../browser/support/accessibility.mjs";
 import { sharedBrowser } from "../support/browser.mjs";
 import { startGateway } from "../support/gateway.mjs";
-import { publish } from "../support/http.mjs";
+import { at, call, publish } from "../support/http.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { plainNginx } from "../support/proxies.mjs";
+import { deleteStream, setRule, trimmedTo } from "../support/retention.mjs";
 import { seedChecks } from "../support/status_page.mjs";
+import { until } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
 
+const guidePath = "docs/guides/status-page.md";
 const path = "/examples/status.html";
 const states = "#services td:nth-child(-n + 2)";
 const failures = "#failures td:nth-child(-n + 2)";
+const daySeconds = 86_400;
 const check = (gateway, name, payload = { ok: true, ms: 20 }) =>
   publish(gateway, "status.checks", payload, { query: `?key=${encodeURIComponent(name)}` });
+const secondsAgo = (seconds) => Math.floor(Date.now() / 1000) - seconds;
+
+/** What the page must show for a service today: its percentage, and the mark of each day with its counts. */
+function computeRow(checks) {
+  const today = Math.floor(Date.now() / 1000 / daySeconds);
+  const days = Array.from({ length: 30 }, (_, index) => checks.filter(({ time }) => Math.floor(time / daySeconds) === today - 29 + index));
+  const marks = days.map((all) => {
+    const failed = all.filter(({ ok }) => !ok).length;
+    if (failed === 0) return all.length > 0 ? "day up" : "day unknown";
+    return `day ${failed / all.length < 0.05 ? "partly" : "down"} ${failed} of ${all.length}`;
+  });
+  const hundredths = Math.floor((10_000 * days.flat().filter(({ ok }) => ok).length) / days.flat().length);
+  return [`${hundredths / 100}%`, ...marks];
+}
+
+/** Runs in the page. */
+const readRows = (rows) =>
+  rows.map((row) => [
+    row.lastChild.textContent,
+    ...[...row.querySelectorAll(".day")].map(({ className, title }) => className + (/ \d+ of \d+/.exec(title)?.[0] ?? "")),
+  ]);
 
 describe("the status page", () => {
   const open = sharedBrowser();
 
-  it("shows the results of the guide's script", async (t) => {
-    const guide = await openManualPage(t, "docs/guides/live-chart.md");
-    await guide.run({ until: "Add a status page" });
+  it("shows the results of the guide's script, also as a copy on another origin", async (t) => {
+    const guide = await openManualPage(t, guidePath);
+    await guide.run();
+    await guide.start("web", `python3 -m http.server ${new URL(guide.url(3000)).port} --bind 127.0.0.1`);
     await guide.listening(3000);
-    const page = await open(t, guide.url() + path);
-    await shows(page, "#summary", "0 of 0 services up");
-
-    await guide.run({ until: "Put it behind nginx" });
-    await shows(page, states, "website", "Up");
+    const page = await open(t, `${guide.url(3000)}/status.html`);
+    await shows(page, states, "gateway", "Up");
     assert.match(await page.locator("#services td:nth-child(3)").textContent(), /^\d+ ms$/);
-    await shows(page, ".streamld-name", "website");
-    await guide.start("missing", `sh check.sh 'the docs' ${guide.url(3000)}/missing`);
-    await shows(page, failures, "the docs", "HTTP 404");
-    await shows(await open(t, `${guide.url(3000)}/status.html`), "#summary", "1 of 2 services up");
-    await guide.stop("web");
-    await guide.start("checker", `sh check.sh website ${guide.url(3000)}`);
+    await shows(page, ".streamld-name", "gateway");
+    const broken = createServer((_, response) => response.writeHead(200, { "Content-Length": 9 }).write("a", () => response.destroy()));
+    t.after(() => broken.close());
+    await once(broken.listen(0, "127.0.0.1"), "listening");
 
-    await shows(page, failures, "website", "No response", "the docs", "HTTP 404");
-    await shows(page, states, "the docs", "Down", "website", "Down");
+    await guide.shell(`sh check.sh 'the docs' ${guide.url(3000)}/missing`);
+    await guide.shell(`sh check.sh shop http://127.0.0.1:${broken.address().port}/`);
+    await guide.shell(`for n in $(seq 8); do sh check.sh api ${guide.url(8000)}; done`);
+
+    await shows(page, failures, "api", "No response", "shop", "Incomplete response", "the docs", "HTTP 404");
+    await shows(page, "#summary", "1 service up, 3 down");
+    await guide.shell(`curl -f -X POST '${guide.url()}/streams/status.checks/events?key=shop&tombstone=true'`);
+    await shows(page, "#services td:first-child, #failures td:first-child", "api", "gateway", "the docs", "api", "the docs");
+  });
+
+  it("is the front page behind the guide's nginx, where the dashboard has its own address", async (t) => {
+    const gateway = await startGateway(t);
+    await check(gateway, "api");
+    const locations = namedBlock(guidePath, "site").match(/^location = .*/gm);
+    const settings = namedBlock("docs/operations/production.md", "nginx").match(/^ {4}proxy_.*/gm);
+    const proxy = await plainNginx(t, gateway, { server: [...settings, ...locations].join("\n").replaceAll("8080", gateway.port) });
+
+    await shows(await open(t, proxy.base), "#summary", "1 service up");
+    const dashboard = await open(t, `${proxy.base}/dashboard`);
+    await dashboard.getByRole("link", { name: "Streams" }).first().click();
+    await dashboard.getByText("status.checks").first().click();
+    await dashboard.locator(".event__number").first().waitFor();
+    assert.equal(new URL(dashboard.url()).pathname, "/dashboard");
   });
 
   it("shows a month over one WebSocket, and is accessible at both widths and in both color schemes", async (t) => {
@@ -56,8 +103,8 @@ describe("the status page", () => {
 
     await shows(page, ".streamld-state", "Live");
     await shows(page, ".streamld-name", "api", "checkout", "search", "website");
-    await shows(page, "#services .Silent td:first-child", "search");
-    await page.locator("#failures tr").nth(4).waitFor();
+    await shows(page, "#services .Unknown td:first-child", "search");
+    await page.getByRole("img", { name: /partly down, 30\d of 1440 checks failed/ }).waitFor();
     await check(gateway, "website", { ok: false });
     await shows(page, "#services .Down td:first-child", "website");
     for (const width of [1280, 320])
@@ -70,35 +117,112 @@ describe("the status page", () => {
     assert.equal(sockets, 1);
   });
 
+  it("has the percentages and marks of a plain computation, also after a reconnect and retention", async (t) => {
+    const gateway = await startGateway(t);
+    const midnight = Math.floor(secondsAgo(3 * daySeconds) / daySeconds) * daySeconds;
+    let checks = Array.from({ length: 33 * 144 }, (_, index) => secondsAgo(33 * daySeconds - 600 * index))
+      .filter((time) => time < midnight - 9.5 * daySeconds || time > midnight - 7 * daySeconds) // The checker was dead.
+      .flatMap((time, index) => [
+        { key: "api", time, ok: index % 1000 !== 0 },
+        { key: "shop", time, ok: time < midnight - 1800 || time > midnight + 4 * 3600 },
+      ]);
+    await seedChecks(gateway, checks);
+    const add = async (target, key, ok) => {
+      await check(target, key, ok ? { ok, ms: 20 } : { ok });
+      checks.push({
+        key,
+        ok,
+        time: Math.floor((await call(target, "GET", at("status.checks", "/events?last=1"))).json.events[0].createdAtMs / 1000),
+      });
+    };
+    const page = await open(t, gateway.base + path);
+    const isExact = async () => {
+      const read = async () => [
+        await page.locator("#services tr").evaluateAll(readRows),
+        ["api", "shop"].map((name) => computeRow(checks.filter(({ key }) => key === name))),
+      ];
+      await until(async () => isDeepStrictEqual(...(await read())), "equal rows").catch(async () => assert.deepEqual(...(await read())));
+    };
+    await isExact();
+    await page.route(/buckets\?by=key/, () => {}); // A reload would hide a wrong live result.
+
+    await add(gateway, "api", false);
+    await isExact();
+
+    await gateway.stop();
+    await shows(page, `#summary, ${states}`, "Not connected", "api", "Unknown", "shop", "Unknown");
+    const other = await startGateway(t, { store: gateway.store });
+    for (const ok of [false, false, true]) await add(other, "shop", ok);
+    await other.stop();
+    await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
+    await shows(page, "#summary", "1 service up, 1 down");
+    await isExact();
+
+    await setRule(gateway, "status.*", { count: 1000 });
+    await trimmedTo(gateway, "status.checks", 1000);
+    checks = checks.slice(-1000);
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await page.reload();
+    await isExact();
+  });
+
   for (const hours of [-5, 5])
-    it(`notices a silent service without any event, with a clock that is wrong by ${hours} hours`, async (t) => {
+    it(`follows the gateway's clock if the browser's is wrong by ${hours} hours, and after it is corrected`, async (t) => {
       const gateway = await startGateway(t);
+      await seedChecks(gateway, [{ key: "old", time: secondsAgo(190), ok: true }]);
       await check(gateway, "api");
       const page = await open(t, "about:blank");
       await page.clock.install({ time: Date.now() + hours * 3_600_000 });
       await page.goto(gateway.base + path);
-      await shows(page, "#summary", "1 of 1 services up");
+      await shows(page, "#summary", "1 service up, 1 unknown");
 
-      // Unlike fastForward(), this does not expire the client's timer for a silent connection.
-      await page.clock.setSystemTime((await page.evaluate(() => Date.now())) + 180_000);
-      await page.clock.runFor(10_000);
+      const reloaded = page.waitForResponse(/from=latest/);
+      await page.clock.setSystemTime(Date.now());
+      await reloaded;
 
-      await shows(page, states, "api", "Silent");
-      await shows(page, "#summary", "0 of 1 services up");
+      await shows(page, "#summary", "1 service up, 1 unknown");
     });
 
-  it("shows a lost connection, and recovers", async (t) => {
+  it("calls a service unknown, not down, when its checks stop", async (t) => {
     const gateway = await startGateway(t);
     await check(gateway, "api");
     const page = await open(t, gateway.base + path);
+    await shows(page, "#summary", "1 service up");
+
+    await page.evaluate(() => {
+      for (const clock of [Date, performance]) {
+        const now = clock.now.bind(clock);
+        clock.now = () => now() + 181_000;
+      }
+    });
+
+    await shows(page, "#summary", "1 service unknown");
+  });
+
+  for (const request of [/buckets\?by=key/, /from=latest/, /client\.js/, /status\.css/])
+    it(`starts although the request for ${request} fails once`, async (t) => {
+      const gateway = await startGateway(t);
+      await check(gateway, "api");
+      const page = await open(t, "about:blank");
+      await page.route(request, (route) => route.abort(), { times: 1 });
+
+      await page.goto(gateway.base + path);
+
+      await shows(page, "#summary", "1 service up");
+      await page.waitForFunction(() => getComputedStyle(document.querySelector("main")).display === "grid");
+    });
+
+  it("waits for the first check, and starts again after the stream is deleted", async (t) => {
+    const gateway = await startGateway(t);
+    const page = await open(t, gateway.base + path);
+    await shows(page, "#summary", "No checks yet");
+    await check(gateway, "api");
     await shows(page, states, "api", "Up");
 
-    await gateway.stop();
-    await shows(page, "#summary", "Not connected");
-    await shows(page, states, "api", "Unknown");
+    await deleteStream(gateway, "status.checks");
+    await check(gateway, "shop");
 
-    await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
-    await shows(page, states, "api", "Up");
+    await shows(page, states, "shop", "Up");
   });
 
   it("shows markup as text, and tolerates payloads of another shape", async (t) => {

@@ -61,14 +61,19 @@ describe("the Debian package", () => {
     const save = (name, text) => writeFile(join(folder, "production", name), text);
     await mkdir(join(folder, "production"));
     for (const file of ["go_to_production.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
-    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "checks", "schedule", "backup", "restore", "adopt"])
+    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "backup", "restore", "adopt"])
       await save(name, namedBlock(guide, name));
+    for (const name of ["check", "access", "schedule", "site", "retire"]) await save(name, namedBlock("docs/guides/status-page.md", name));
     await save("doctor", `${namedBlock(guide, "doctor").trim()} --ca /etc/ssl/streamld/fullchain.pem`);
 
     const facts = await runOk(machine, folder, "/srv/go_to_production.sh");
 
     assert.deepEqual(facts.trim().split("\n"), [
-      "page: 200",
+      "front page before the status page: streamld",
+      "the application publishes: 201",
+      ...["Service status", "streamld", "Service status"].map((title) => `title: ${title}`),
+      "certbot: proof",
+      'retired: "deleted":true',
       "visitor publishes: 401",
       "visitor reads another stream: 401",
       ...["/metrics", "//metrics", "/%6detrics", "/a/../metrics"].map((path) => `${path} for a user: 403`),

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Follows docs/operations/production.md on a machine of its own (another_machine.sh), with the real nginx and cron. The
-# page's blocks are files in production/ beside this script. Each line of the output is a fact for the test to check.
+# Follows docs/operations/production.md and docs/guides/status-page.md on a machine of its own (another_machine.sh), with
+# the real nginx and cron. The pages' blocks are files in production/ beside this script. Each line of the output is a
+# fact for the test to check.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -9,27 +10,46 @@ mkdir -p /run/systemd/system
 rm -f /usr/sbin/policy-rc.d /var/lib/man-db/auto-update
 export DEBIAN_FRONTEND=noninteractive
 ip link set lo up
-echo '127.0.0.1 status.example' >>/etc/hosts
+echo '127.0.0.1 events.example' >>/etc/hosts
 
 # The substitute for systemctl knows only streamld.
-systemctl() { if [[ $2 == nginx ]]; then nginx; else command systemctl "$@"; fi; }
+systemctl() { if [[ $2 == nginx ]]; then restart_nginx; else command systemctl "$@"; fi; }
+restart_nginx() {
+    nginx -s stop 2>/dev/null || true
+    while [[ -s /run/nginx.pid ]]; do sleep 0.1; done
+    nginx
+}
 # The machine has no network, but it has the other packages in some version.
 apt-get() { command apt-get --no-upgrade "$@"; }
-export -f systemctl apt-get
+export -f systemctl restart_nginx apt-get
 
 run() { for block in "$@"; do (cd old && bash -euo pipefail "../production/$block" <<<y >&2); done; }
-visit() { curl -sS --path-as-is --cacert /etc/ssl/streamld/fullchain.pem "${@:2}" "https://status.example$1"; }
+visit() { curl -sS --path-as-is --cacert /etc/ssl/streamld/fullchain.pem "${@:2}" "https://events.example$1"; }
 status() { visit "$@" -o /dev/null -w '%{http_code}\n'; }
+title() { curl -fsSL --cacert /etc/ssl/streamld/fullchain.pem "$@" | grep -oP '(?<=<title>)[^<]*'; }
 token() { cut -d' ' -f1 "/etc/streamld/$1.token"; }
 
 run install tokens
 streamld token make --subscribe 'status.*' | tee /etc/streamld/user.token >>/etc/streamld/tokens
-run configure certificate nginx checks schedule
+run configure certificate nginx
+echo "front page before the status page: $(title https://events.example/)"
+echo "the application publishes: $(status /streams/orders.north/events --oauth2-bearer "$(token app)" --json 1)"
+cp production/check /etc/streamld/check.sh
+run access schedule site
 cron
 until [[ $(visit '/streams/status.checks/events?after=0&wait=30') == *'"website"'* ]]; do ((SECONDS < 240)); done
-echo "page: $(status /examples/status.html)"
+for url in events.example https://events.example/dashboard 'events.example --resolve events.example:80:[::1] --resolve events.example:443:[::1]'; do
+    # shellcheck disable=SC2086
+    echo "title: $(title $url)"
+done
+mkdir -p /var/www/html/.well-known/acme-challenge
+echo proof >/var/www/html/.well-known/acme-challenge/token
+echo "certbot: $(curl -sS http://events.example/.well-known/acme-challenge/token)"
+rm /etc/cron.d/streamld
+run retire
+echo "retired: $(visit '/streams/status.checks/events?last=1' | grep -o '"deleted":true')"
 echo "visitor publishes: $(status /streams/status.checks/events --json 1)"
-echo "visitor reads another stream: $(status /streams/orders/events)"
+echo "visitor reads another stream: $(status /streams/orders.north/events)"
 for path in /metrics //metrics /%6detrics /a/../metrics; do
     echo "$path for a user: $(status "$path" --oauth2-bearer "$(token user)")"
 done

@@ -8,9 +8,7 @@ export async function openChartGuide(t, replace = {}) {
   const guide = await openManualPage(t, "docs/guides/live-chart.md", { replace });
   await guide.run({ until: "Put it behind nginx" });
   await guide.shell(`curl -f '${guide.url()}/streams/load/events?after=0&wait=60' | grep '"load":[0-9]'`);
-  await guide.shell(`curl -f '${guide.url()}/streams/status.checks/events?after=0&wait=60' | grep website`);
   await guide.stop("sampler");
-  await guide.stop("checker");
   await guide.shell(`seq ${samples} | awk '{ printf "{\\"load\\":%.2f}\\n", 4 * rand() }' | streamld publish load --ndjson`);
   await guide.listening(3000);
   return guide;
