@@ -177,6 +177,26 @@ test("the unfinished step has a value at once, and is drawn unless it would look
   assert.deepEqual(lineAfter([0, 35], 12), [[1, 0, 0], 1, 1, 1], "an event that is dated slightly ahead");
 });
 
+test("a count has zeros for the whole period of an older stream, also without any event", () => {
+  const countsOf = (seconds, omission) => {
+    const table = tableOf(
+      seconds.map((second) => event(second, 1)),
+      [],
+    );
+    if (omission) table.incomplete.add(omission);
+    const period = { now: 1000 * (start + 135), since: 1000 * (start + 95), until: Infinity };
+    table.dropBefore(period.since);
+    return sceneOf(table, period).figures.map(({ lines: [{ line }] }) => [...line.buckets, line.unfinished].map(({ last }) => last));
+  };
+
+  assert.deepEqual(countsOf([0, 125]), [[0, 0, 1, 0]]);
+  assert.deepEqual(countsOf([0]), [[0, 0, 0, 0]]);
+  assert.deepEqual(countsOf([]), [[0, 0, 0, 0]]);
+  assert.deepEqual(countsOf([125]), [[1, 0]]);
+  assert.deepEqual(countsOf([0, 125], "trimmed"), [[1, 0]]);
+  assert.deepEqual(countsOf([0], "trimmed"), []);
+});
+
 test("values are rounded, but keep four significant digits and the differences within a plot", () => {
   for (const [value, spread, unit, decimals, text] of [
     [153.718708811284, 100, undefined, undefined, "153.72"],

@@ -23,27 +23,34 @@ type Steps = ReturnType<typeof totaledSteps>;
  * Returns the starts of the first and the last step that get a count or a sum, and the time until which the totals are
  * known. A step that the start of the period cuts would look like a drop, so it counts only if no whole step has data.
  */
-export function totaledSteps(
-  { stepMs, extent }: Table,
-  { now, since, until }: Period,
-  range: Range,
-) {
+export function totaledSteps(table: Table, period: Period, range: Range) {
+  const [{ stepMs, extent }, { now, since, until }] = [table, period];
   const startOf = (time: number) => Math.floor(time / stepMs) * stepMs;
   const isForecast = extent[1] > now + 60_000;
   const knownUntil = Math.min(until, isForecast ? Infinity : Math.max(now, extent[1]));
-  const first = Math.max(startOf(extent[0]), -startOf(-since));
+  // Otherwise, a series may not have existed before its first event.
+  const startsWithZeros = table.covers(period) || table.groups.size === 0;
+  const [from, to] = startsWithZeros ? range : extent;
+  const first = Math.max(startOf(from), -startOf(-since));
   const last = startOf(Math.min(range[1], until - 1, Math.max(now, extent[1])));
-  const isPartial = first > Math.min(last, startOf(knownUntil) - stepMs, extent[1]);
-  return { first: isPartial ? -Infinity : first, last, knownUntil, stepMs, isPartial };
+  const isPartial = first > Math.min(last, startOf(knownUntil) - stepMs, to);
+  return {
+    first: isPartial ? startOf(from) : first,
+    last,
+    knownUntil,
+    stepMs,
+    isPartial,
+    startsWithZeros,
+  };
 }
 
-/** After the first event of a series, a step without events has the total 0. */
+/** A step without events has the total 0. */
 export function lineOfTotals(
   series: ReadonlyMap<number, Bucket>,
-  { first, last, knownUntil, stepMs }: Steps,
+  { first, last, knownUntil, stepMs, startsWithZeros }: Steps,
   measure: (bucket: Bucket) => number,
 ): Line {
-  const earliest = [...series.keys()].reduce((a, b) => Math.min(a, b));
+  const earliest = startsWithZeros ? first : [...series.keys()].reduce((a, b) => Math.min(a, b));
   const totals: Bucket[] = [];
   for (let start = Math.max(first, earliest); start <= last; start += stepMs) {
     const bucket = series.get(start);

@@ -80,7 +80,7 @@ export class Figure {
   }
 
   #showValues(): void {
-    const { lines, hidden, now } = this.#content;
+    const { lines, hidden, now, isUtc } = this.#content;
     const { position, element } = this.#cursor;
     const buckets = lines.map(({ line }) => this.#bucketOf(line));
     const values = lines.map(({ line }, index) => {
@@ -97,7 +97,9 @@ export class Figure {
     const times = buckets.flatMap((bucket) => (bucket ? [bucket.firstAtMs, bucket.lastAtMs] : []));
     if (times.length === 0) times.push(this.#timeAt(position ?? 1));
     const time =
-      position === undefined ? undefined : formatPeriod([Math.min(...times), Math.max(...times)]);
+      position === undefined
+        ? undefined
+        : formatPeriod([Math.min(...times), Math.max(...times)], isUtc);
     this.#legend.show(lines, hidden, values);
     setText(this.#summary, time ?? this.#extremes);
     const readings = lines.map(({ name }, index) => `${name} ${values[index]}`);

@@ -50,6 +50,7 @@ export async function loadTable(
     ({ response, table } = await read(new Date(response.nowMs + leadMs).toISOString()));
     table.incomplete.add("future");
   }
+  table.beganAt = Math.min(table.beganAt, ...sample.storedAt);
   if (aggregate && !step) widenForTrend(table, sample);
   return { response, table, leadMs };
 }

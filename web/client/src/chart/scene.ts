@@ -56,19 +56,20 @@ export function sceneOf(
       { isAggregated: true },
     );
   };
-  const groups = [...table.groups.values()].sort((a, b) => compare(idOf(a), idOf(b)));
+  const groups = groupsOf(table, period);
   const styles = palette.assign(groups.map(({ labels }) => JSON.stringify(labels)));
   // The gateway's days start at midnight in UTC.
   const isUtc = measure !== undefined && stepMs >= dayMs;
   const { per, soFar, zone } = describeStep(stepMs, isUtc, totals?.isPartial);
   const suffix = measure ? (isCount ? "" : `, ${aggregate}`) + per + zone + soFar : "";
+  const isEmpty = ({ size }: ReadonlyMap<number, Bucket>) => size === 0 && !isCount;
   const figures = (isCount ? ["Events"] : fields.map(fieldName)).map((name, field) => ({
     title:
       (titleOf(labels, field, fields.length, name) ?? [...commonLabels(groups), name].join(" ")) +
       suffix,
     lines: groups.flatMap((group, index): NamedLine[] => {
       const series = group.series[field];
-      if (!series?.size) return [];
+      if (!series || isEmpty(series)) return [];
       // Without labels, the plots have no series in common.
       const id = group.labels.length > 0 ? idOf(group) : name + (isCount ? per + soFar : "");
       return [{ id, name: nameOf(group, groups), style: styles[index] ?? 0, line: lineOf(series) }];
@@ -85,6 +86,14 @@ export function sceneOf(
   };
 }
 
+/** By time of storage, no events in a period mean a count of 0. */
+function groupsOf({ groups, query, incomplete }: Table, { now, since }: Period): Group[] {
+  const isZero =
+    query.fields.length === 0 && query.time === "stored" && since < now && incomplete.size === 0;
+  if (groups.size === 0 && isZero) return [{ labels: [], series: [new Map()] }];
+  return [...groups.values()].sort((a, b) => compare(idOf(a), idOf(b)));
+}
+
 const describeStep = (stepMs: number, isUtc: boolean, isPartial = false) => ({
   per: ` per ${formatStep(stepMs)}`,
   zone: isUtc ? " (UTC)" : "",
@@ -93,7 +102,9 @@ const describeStep = (stepMs: number, isUtc: boolean, isPartial = false) => ({
 
 /** Each step of the range gets a total, so the steps must be few enough. By time of storage, they reach the present. */
 function fitTotals(table: Table, period: Period): Range {
-  const [from, to] = rangeOf(table.extent, period, table.query.time === "stored");
+  const [first, last] = table.extent;
+  const extent: Range = [table.covers(period) ? period.since : first, last];
+  const [from, to] = rangeOf(extent, period, table.query.time === "stored");
   table.fit(from, to, Math.min(table.query.steps, bucketsMax / table.groups.size));
   return [Math.floor(from / table.stepMs) * table.stepMs, to];
 }

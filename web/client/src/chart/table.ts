@@ -73,6 +73,8 @@ export class Table {
   readonly incomplete: Set<string>;
   stepMs: number;
   untimed: number;
+  /** The time of the oldest event that is known, also from before the period. */
+  beganAt = Infinity;
   #size = 0;
   #earliest = Infinity;
   #latest = -Infinity;
@@ -96,6 +98,12 @@ export class Table {
   /** The times of the first and the last sample. Both are infinite if there is none. */
   get extent(): Range {
     return [this.#earliest, this.#latest];
+  }
+
+  /** True if the stream is older than this period, and no events of the period were removed. */
+  covers({ since }: Period): boolean {
+    const hasLosses = this.incomplete.has("trimmed") || this.incomplete.has("compacted");
+    return this.query.time === "stored" && this.beganAt < since && !hasLosses;
   }
 
   /** An event of the period that is dated after `horizon` is omitted and reported. */
@@ -157,6 +165,7 @@ export class Table {
 
   #merge(series: Series, added: Bucket): void {
     this.#earliest = Math.min(this.#earliest, added.firstAtMs);
+    this.beganAt = Math.min(this.beganAt, added.firstAtMs);
     this.#latest = Math.max(this.#latest, added.lastAtMs);
     const start = this.#startOf(added.firstAtMs);
     const existing = series.get(start);

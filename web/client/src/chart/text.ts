@@ -14,13 +14,16 @@ const fraction = dateFormat({ minute: "2-digit", second: "2-digit", fractionalSe
 export const dayMs = 86_400_000;
 
 const dateAndTime = dateFormat({ dateStyle: "medium", timeStyle: "medium" });
+const utcDateAndTime = dateFormat({ dateStyle: "medium", timeStyle: "medium", timeZone: "UTC" });
 const utcDate = dateFormat({ dateStyle: "medium", timeZone: "UTC" });
 
 /** A date is stored as midnight in UTC, which is the previous day in a zone to the west. */
-export function formatPeriod(ends: readonly number[]): string {
+export function formatPeriod(ends: readonly number[], isUtc = false): string {
   const areDates = ends.every((at) => at % dayMs === 0);
-  const text = [...new Set(ends.map(areDates ? utcDate : dateAndTime))].join(" to ");
-  return areDates ? `${text} (UTC)` : text;
+  const text = [
+    ...new Set(ends.map(areDates ? utcDate : isUtc ? utcDateAndTime : dateAndTime)),
+  ].join(" to ");
+  return areDates || isUtc ? `${text} (UTC)` : text;
 }
 
 export function formatTick(at: number, stepMs: number): string {

@@ -64,20 +64,21 @@ export class View {
     this.#state.dataset.state = state;
     setText(this.#state, describeState(feed));
     this.#reset.hidden = !isZoomed;
-    setText(this.#empty, table?.groups.size === 0 ? "No numbers in this period" : "");
+    if (isLoading) setText(this.#empty, "");
     if (isLoading) return; // The previous figures remain, and keep the focus.
     const scene =
       table &&
       sceneOf(table, period, { aggregate: feed.settings.aggregate, labels, palette: feed.palette });
     const isPast = scene && scene.range[1] < clock.now - 86_400_000;
     const isInterrupted = period.now < clock.now - lagMaxMs;
+    setText(this.#empty, scene?.figures.length === 0 ? "No numbers in this period" : "");
     setText(this.#notice, describeOmissions(feed));
     setText(this.#guesses, table ? feed.guesses : "");
     setText(this.#count, scene?.samples ? plural(scene.samples, "sample") : "");
     setText(
       this.#dates,
       scene && (period.until < Infinity || isPast || isInterrupted)
-        ? formatPeriod(scene.range)
+        ? formatPeriod(scene.range, scene.isUtc)
         : "",
     );
     this.#keepFigures(scene?.figures.length ?? 0);
