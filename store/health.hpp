@@ -9,17 +9,6 @@ namespace streamld::store {
 /// A check reads this stream, or publishes to it and rolls back.
 inline constexpr const char* health_check_stream = "streamld.health-check";
 
-/// The detail of the failure while commits wait for a synchronous standby.
-inline constexpr const char* missing_standby_detail =
-    "commits are waiting for a synchronous standby";
-
-/// The detail of the failure if nothing blocks a capture, but its queue stays long.
-inline constexpr const char* capture_backlog_detail =
-    "they arrive faster than they can be published";
-
-/// The blocker if no session holds the lock.
-inline constexpr const char* prepared_transaction_blocker = "a prepared transaction";
-
 class store_health {
 public:
     virtual ~store_health() = default;

@@ -1,58 +1,33 @@
 #include "api/incident_problems.hpp"
 
 #include "auth/policy.hpp"
-#include "store/health.hpp"
-
-#include <algorithm>
 
 namespace streamld::api {
 
 namespace {
 
+using store::failure_cause;
 using store::work_kind;
 
-constexpr const char* standby_remedy =
-    "start the standby, or remove it from `synchronous_standby_names`";
-
-// By the words of a failure's detail, because many causes have the same error code.
-constexpr std::pair<const char*, const char*> specific_remedies[] = {
-    {store::missing_standby_detail, standby_remedy},
-    {"lacks a required permission",
-     "grant the gateway's role its privileges again; the gateway's log names the object"},
-    {"connection limit", "close other sessions, or raise the limit of the role or the server"},
-    {"complete new logins",
-     "connect to another database, and cancel any `VACUUM FULL` that waits in `pg_stat_activity`; "
-     "otherwise, check the server's load"},
-    {"holds the write lock",
-     "find the program with `fuser -v FILE`, and make it end its transaction"},
-};
-
-std::string cause_text(const store::diagnosis& cause) {
-    const store::error& failure = cause.failure.value();
-    const std::string text = failure.detail().empty() ? failure.code().message() : failure.detail();
-    return cause.blocker.empty() ? text : text + "; the lock is held by " + cause.blocker;
-}
-
-std::string remedy_for(const store::diagnosis& cause) {
-    const store::error& failure = cause.failure.value();
-    if (cause.blocker == store::prepared_transaction_blocker)
-        return "find it in `pg_prepared_xacts`, and run `COMMIT PREPARED` or `ROLLBACK PREPARED`";
-    if (cause.blocker.ends_with("waiting for a synchronous standby)")) return standby_remedy;
-    if (!cause.blocker.empty())
-        return "let that transaction finish, or end its session with `pg_terminate_backend`";
-    for (const auto& [phrase, remedy] : specific_remedies)
-        if (failure.detail().find(phrase) != std::string::npos) return remedy;
-    switch (failure.which()) {
-    case store::errc::full:
-        return "free disk space, and set retention rules";
-    case store::errc::corrupt:
-    case store::errc::foreign:
-        return "read the gateway's log, and run `streamld verify`";
-    case store::errc::busy:
-        return "check the database's locks and load, and read the gateway's log";
-    default:
-        return "check that the database is running and writable, and read the gateway's log";
+/// `work` says what fails, and the result adds why. The lock's holder is closer to the cause.
+status_problem explain(problem_type type, const std::string& work, const store::diagnosis& cause) {
+    const store::classified_error& failure = cause.failure.value();
+    std::string text = failure.detail().empty() ? failure.code().message() : failure.detail();
+    failure_cause root = failure.cause();
+    if (cause.blocker && cause.blocker->pid == 0) {
+        text += "; the lock is held by a prepared transaction";
+        root = failure_cause::prepared_transaction;
+    } else if (const auto& holder = cause.blocker) {
+        const auto state =
+            holder->awaits_standby ? "waiting for a synchronous standby" : holder->state;
+        text += "; the lock is held by process " + std::to_string(holder->pid) + " (application '" +
+                holder->application + (state.empty() ? "')" : "', " + state + ')');
+        root = holder->awaits_standby ? failure_cause::missing_standby
+                                      : failure_cause::open_transaction;
     }
+    status_problem found{type, work + ": " + text, store::describe(root).remedy};
+    found.names_blocker = cause.blocker.has_value();
+    return found;
 }
 
 /// A template stands for all the streams with its prefix.
@@ -63,37 +38,41 @@ std::string guarded_name_of(const store::work_item& work) {
     return auth::any_name_with(work.subject.substr(0, placeholder));
 }
 
-status_problem describe_incident(const store::work_item& work, const store::diagnosis& cause) {
-    status_problem found = store_problem("", cause);
+status_problem describe_work(const store::work_item& work, const store::diagnosis& cause) {
+    if (work.kind == work_kind::retention)
+        return explain("retention-delayed", "retention keeps falling behind", cause);
+    const std::string stream = " the stream '" + work.subject + "' ";
+    status_problem found =
+        work.kind == work_kind::capture
+            ? explain("capture-delayed", "captured changes for" + stream + "keep waiting", cause)
+            : explain("stream-locked", "writes to" + stream + "are blocked", cause);
     found.stream = work.subject;
-    if (work.kind == work_kind::stream_lock) {
-        found.type = "stream-locked";
-        found.description.insert(0, "writes to the stream '" + work.subject + "' are blocked");
-    } else if (work.kind == work_kind::capture) {
-        found.type = "capture-delayed";
-        found.description.insert(
-            0, "captured changes for the stream '" + work.subject + "' keep waiting"
-        );
-        if (cause.failure->detail() == store::capture_backlog_detail) {
-            found.severity = status_severity::warning;
-            found.remedy = "if the queue does not shrink, check the database's load";
-        }
-    } else {
-        found.type = retention_delayed_problem;
-        found.severity = status_severity::warning;
-        found.description.insert(0, "retention keeps falling behind");
+    if (cause.failure->cause() == failure_cause::capture_backlog)
+        found.type.severity = status_severity::warning;
+    return found;
+}
+
+/// A job's own detail is written for the log, so the problem has only the text of its cause.
+status_problem describe_job(work_kind job, failure_cause cause) {
+    const store::diagnosis reason{store::classified_error(cause)};
+    auto found = explain("poll-failing", "the gateway cannot poll for new events", reason);
+    if (job == work_kind::checkpoint || job == work_kind::wal_reset)
+        found = explain("wal-not-shrinking", "the write-ahead log cannot shrink", reason);
+    if (job == work_kind::listen) {
+        found = explain("listener-failing", "other programs' events wait for the poll", reason);
+        found.remedy += "; `--postgres-listen-url`, if set, must lead directly to the primary";
     }
+    found.is_from_job = true;
     return found;
 }
 
 } // namespace
 
-status_problem store_problem(const std::string& work, const store::diagnosis& cause) {
-    return {
-        .type = store_unavailable_problem,
-        .description = work + ": " + cause_text(cause),
-        .remedy = remedy_for(cause),
-    };
+void add_store_problem(
+    std::vector<status_problem>& found, const std::string& work, const store::diagnosis& cause
+) {
+    std::erase_if(found, [](const status_problem& each) { return each.is_from_job; });
+    found.insert(found.begin(), explain("store-unavailable", work, cause));
 }
 
 std::vector<status_problem>
@@ -108,21 +87,20 @@ incident_problems(const std::vector<store::incident>& incidents, const access& r
         if (!open.is_reported) continue;
         const std::string guarded = guarded_name_of(open.work);
         store::diagnosis cause = open.cause;
-        if (!may_read_all && !rights.may(auth::right::admin, guarded)) cause.blocker.clear();
+        if (!may_read_all && !rights.may(auth::right::admin, guarded)) cause.blocker.reset();
         const bool is_read = open.work.kind == work_kind::read;
         if (is_read || open.work.kind == work_kind::write) {
-            const bool is_better =
-                store_cause.blocker.empty() && (!is_read || !cause.blocker.empty());
+            const bool is_better = !store_cause.blocker && (!is_read || cause.blocker);
             if (failing.empty() || is_better) store_cause = std::move(cause);
             failing = !failing.empty() ? "reads and writes" : is_read ? "reads" : "writes";
+        } else if (store::is_job(open.work.kind)) {
+            found.push_back(describe_job(open.work.kind, cause.failure->cause()));
         } else if (open.work.subject.empty() || rights.may(auth::right::subscribe, guarded)) {
-            found.push_back(describe_incident(open.work, cause));
+            found.push_back(describe_work(open.work, cause));
         }
     }
     if (!failing.empty())
-        found.insert(
-            found.begin(), store_problem("the store's " + failing + " keep failing", store_cause)
-        );
+        add_store_problem(found, "the store's " + failing + " keep failing", store_cause);
     return found;
 }
 

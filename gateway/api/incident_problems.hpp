@@ -9,14 +9,14 @@
 
 namespace streamld::api {
 
-inline constexpr std::string_view store_unavailable_problem = "store-unavailable";
-inline constexpr std::string_view retention_delayed_problem = "retention-delayed";
-
 /// Omits the incidents that are not reported yet, and what `rights` may not see.
 [[nodiscard]] std::vector<status_problem>
 incident_problems(const std::vector<store::incident>& incidents, const access& rights);
 
-/// `work` says what fails, as in "writes to the store keep failing".
-[[nodiscard]] status_problem store_problem(const std::string& work, const store::diagnosis& cause);
+/// Puts `store-unavailable` first, in place of the jobs' problems. `work` says what fails, as in
+/// "the store's writes keep failing".
+void add_store_problem(
+    std::vector<status_problem>& found, const std::string& work, const store::diagnosis& cause
+);
 
 } // namespace streamld::api

@@ -13,7 +13,6 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 namespace streamld::api {
@@ -23,8 +22,6 @@ namespace {
 using status_problems = std::vector<status_problem>;
 
 constexpr std::chrono::seconds status_store_timeout{2};
-constexpr std::array severities_worst_first{
-    status_severity::error, status_severity::warning, status_severity::info};
 constexpr std::size_t status_problems_max = 100;
 constexpr std::size_t status_consumers_per_turn = 1000;
 // A healthy mirror often has a smaller backlog for a moment.
@@ -44,7 +41,6 @@ void add_replica_problems(status_problems& found, const store::replica_figures& 
     if (replica.state == store::replica_state::lagging)
         found.push_back({
             .type = "replica-lagging",
-            .severity = status_severity::warning,
             .description = "the standby of this read replica lags behind its primary by " +
                            std::to_string(replica.lag() / std::chrono::seconds(1)) + " seconds",
             .remedy = "check the standby's load, and whether its replay is paused or blocked",
@@ -64,15 +60,15 @@ void add_mirror_problems(status_problems& found, const mirror::status& mirroring
             .description = "this mirror is not copying from its upstream",
             .remedy = "check that the upstream is running, and read the mirror's log",
         });
-    else if (const std::uint64_t lag = mirroring.lag; lag > 0)
+    else if (const std::uint64_t lag = mirroring.lag; lag > 0) {
         found.push_back({
             .type = "mirror-lagging",
-            .severity =
-                lag < mirror_lag_warning_events ? status_severity::info : status_severity::warning,
             .description =
                 "this mirror lags behind its upstream by " + count_with_noun(lag, "event"),
             .remedy = "if the lag does not shrink, check the network and the mirror's store",
         });
+        if (lag < mirror_lag_warning_events) found.back().type.severity = status_severity::info;
+    }
     if (const std::uint64_t refused = mirroring.refused; refused > 0)
         found.push_back({
             .type = "mirror-refused-streams",
@@ -90,8 +86,7 @@ void add_key_problem(status_problems& found, const auth::remote_keys& source) {
     std::string_view full_url = source.location().url;
     const std::string url(take_part(full_url, '?'));
     found.push_back({
-        .type = has_keys ? "login-keys-outdated" : "login-keys-missing",
-        .severity = has_keys ? status_severity::warning : status_severity::error,
+        .type = has_keys ? problem_type("login-keys-outdated") : problem_type("login-keys-missing"),
         .description = has_keys ? "the gateway cannot refresh its login keys from " + url
                                 : "the gateway has no login keys from " + url +
                                       ", so it rejects that provider's tokens",
@@ -104,11 +99,8 @@ void add_revocation_problems(status_problems& found, const auth::authenticator& 
     auto problems = list != nullptr ? list->problems() : std::vector<auth::revocation_problem>();
     if (auto problem = auth::check_revocation_setting(authenticator.current()->configuration()))
         problems.push_back(std::move(*problem));
-    for (const auto& [type, description, remedy] : problems) {
-        const bool blocks_users = type == "revocations-missing" || type == "revocations-outdated";
-        const auto severity = blocks_users ? status_severity::error : status_severity::warning;
-        found.push_back({type, severity, description, remedy});
-    }
+    for (const auto& [type, description, remedy] : problems)
+        found.push_back({type, description, remedy});
 }
 
 status_problem describe_capture_problem(
@@ -127,10 +119,8 @@ status_problem describe_capture_problem(
     };
     if (!cause.makes_stale()) {
         found.type = "capture-problem";
-        found.severity = status_severity::warning;
     } else if (cause.code == "loading" && obstacle.empty()) {
         found.type = "capture-loading";
-        found.severity = status_severity::info;
     } else if (cause.code == "loading") {
         found.remedy = "unless `streamld capture` is still running, run it again";
     }
@@ -174,13 +164,13 @@ void add_schema_problems(
         const bool is_enforced = schema->rule.is_enforced;
         found.push_back({
             .type = "schema-unusable",
-            .severity = is_enforced ? status_severity::error : status_severity::warning,
             .description = "the schema of '" + name + (is_prefix ? "*" : "") + "' cannot be used" +
                            (is_enforced ? ", so publishes are rejected: " : ": ") +
                            schema->compile_error,
             .remedy = "replace or remove the schema with `streamld schema`",
             .stream = is_prefix ? "" : name,
         });
+        if (!is_enforced) found.back().type.severity = status_severity::warning;
     }
 }
 
@@ -188,7 +178,6 @@ status_problem lost_events_problem(const store::consumer_progress& row) {
     const auto lost = static_cast<std::uint64_t>(row.horizon - row.offset);
     return {
         .type = "consumer-lost-events",
-        .severity = status_severity::warning,
         .description = "the consumer '" + row.consumer + "' has lost " +
                        count_with_noun(lost, "event") + " of the stream '" + row.stream +
                        "' to trimming",
@@ -216,7 +205,6 @@ add_consumer_problems(status_problems& found, store_sampler& sampler, const acce
 status_problem slow_store_problem() {
     return {
         .type = "store-slow",
-        .severity = status_severity::warning,
         .description = "the store could not be read in time, so consumers were not checked",
         .remedy = "if this persists, check the database's load and locks",
     };
@@ -227,7 +215,6 @@ void add_memory_problem(status_problems& found, const shared_limits& limits) {
     if (limits.memory != nullptr && limits.memory->evicted_at.load() >= recently)
         found.push_back({
             .type = "stalled-readers-disconnected",
-            .severity = status_severity::warning,
             .description = "clients that had stopped reading were disconnected in the last minute, "
                            "because memory was short",
             .remedy =
@@ -236,7 +223,6 @@ void add_memory_problem(status_problems& found, const shared_limits& limits) {
     if (limits.memory_refused_at.load() < recently) return;
     found.push_back({
         .type = "memory-budget-exhausted",
-        .severity = status_severity::warning,
         .description =
             "large requests were refused in the last minute, because others held the memory budget",
         .remedy = "raise the container's memory limit, or look for slow uploads and downloads",
@@ -264,19 +250,19 @@ status_problems known_problems(shared_services& shared, const access& rights) {
 } // namespace
 
 std::string problem_metrics(shared_services& shared) {
-    // A healthy gateway has these series too, so that queries for either severity have a result.
-    std::map<std::pair<std::string_view, status_severity>, std::uint64_t> counts{
-        {{store_unavailable_problem, status_severity::error}, 0},
-        {{retention_delayed_problem, status_severity::warning}, 0}};
+    std::map<std::pair<std::string_view, status_severity>, std::uint64_t> counts;
+    for (const auto& type : problem_types)
+        if (type.first != "store-slow" && type.first != "consumer-lost-events") counts[type] = 0;
     for (const status_problem& problem : known_problems(shared, access()))
-        ++counts[{problem.type, problem.severity}];
+        ++counts[{problem.type.name, problem.type.severity}];
     metric_writer out;
     out.family(
         "problems",
         "gauge",
         "Current problems of each type, as /streamld/status lists them. It includes the streams "
-        "that the token may not read, but not the problems that only a request to that path "
-        "detects."
+        "that the token may not read, but not `store-slow` and `consumer-lost-events`, which only "
+        "a "
+        "request to that path detects."
     );
     for (const auto& [kind, count] : counts)
         out.sample(
@@ -288,7 +274,7 @@ std::string problem_metrics(shared_services& shared) {
 boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights) {
     status_problems found = known_problems(shared, rights);
     const auto is_failing = [&] {
-        return !found.empty() && found.front().type == store_unavailable_problem;
+        return !found.empty() && found.front().type.name == "store-unavailable";
     };
     bool has_probed = false;
     try {
@@ -299,21 +285,19 @@ boost::asio::awaitable<gateway_status> check_status(shared_services& shared, con
             co_await add_consumer_problems(found, shared.sampler, rights);
         }
     } catch (const store::error& failure) {
-        const store::diagnosis cause{failure};
-        found.insert(
-            found.begin(),
-            has_probed ? slow_store_problem() : store_problem("the store is unavailable", cause)
-        );
+        if (has_probed)
+            found.insert(found.begin(), slow_store_problem());
+        else
+            add_store_problem(found, "the store is unavailable", {store::classify(failure)});
     }
 
     gateway_status status;
     status.store_state = shared.engine.figures().replica ? "read-only" : "writable";
     if (is_failing()) status.store_state = "unavailable";
     status.has_more_problems = found.size() > status_problems_max;
-    for (const status_severity severity : severities_worst_first)
-        for (const status_problem& each : found)
-            if (each.severity == severity && status.problems.size() < status_problems_max)
-                status.problems.push_back(each);
+    std::ranges::stable_sort(found, {}, [](const auto& each) { return each.type.severity; });
+    if (status.has_more_problems) found.erase(found.begin() + status_problems_max, found.end());
+    status.problems = std::move(found);
     co_return status;
 }
 

@@ -3,6 +3,7 @@
 // the streams and consumers that the caller may read. Runs on the request's shard.
 
 #include "api/exchange/exchange.hpp"
+#include "base/problem_type.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -12,8 +13,6 @@
 
 namespace streamld::api {
 
-enum class status_severity { error, warning, info };
-
 [[nodiscard]] constexpr std::string_view name_of(status_severity severity) noexcept {
     if (severity == status_severity::error) return "error";
     return severity == status_severity::warning ? "warning" : "info";
@@ -21,12 +20,13 @@ enum class status_severity { error, warning, info };
 
 /// The texts start in lowercase and have no final period, like the details of errors.
 struct status_problem {
-    std::string_view type;
-    status_severity severity = status_severity::error;
+    problem_type type;
     std::string description;
     std::string remedy;
     std::string stream = {};
     std::string consumer = {};
+    bool names_blocker = false;
+    bool is_from_job = false; // The store has logged it, and its outage would explain it.
 };
 
 struct gateway_status {

@@ -16,8 +16,8 @@ std::string status_problems_json(const gateway_status& status) {
     for (const status_problem& each : status.problems) {
         if (list.size() > 1) list += ',';
         json_object entry(list);
-        entry.text("type", each.type)
-            .text("severity", name_of(each.severity))
+        entry.text("type", each.type.name)
+            .text("severity", name_of(each.type.severity))
             .text("description", to_valid_utf8(each.description)) // It can quote an invalid key.
             .text("remedy", each.remedy);
         if (!each.stream.empty()) entry.text("stream", each.stream);

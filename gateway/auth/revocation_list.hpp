@@ -6,6 +6,7 @@
 // Owned by the authenticator, and must outlive the grants that it tracks. Any thread.
 
 #include "auth/grant.hpp"
+#include "base/problem_type.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -28,7 +29,7 @@ enum class revocation_state { loading, current, outdated };
 
 /// A setting or entry that cannot do what its author meant. The texts name no user.
 struct revocation_problem {
-    std::string_view type; // A literal.
+    problem_type type;
     std::string description;
     std::string remedy;
 

@@ -152,7 +152,10 @@ void fanout::trimmed(const std::string& stream, offset_t horizon) {
 }
 
 void fanout::trouble(boost::system::error_code code, std::string_view what) noexcept {
-    on_trouble_(code, what);
+    if (code)
+        log::write(log::level::error, "store", std::string{what}, {{"reason", code.message()}});
+    else
+        log::write(log::level::info, "store", std::string{what});
 }
 
 void fanout::captures_inspected(const store::capture_list& captures) noexcept {

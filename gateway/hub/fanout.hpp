@@ -37,10 +37,6 @@ protected:
 
 class fanout final : public store::store_observer {
 public:
-    using trouble_handler = void (*)(boost::system::error_code code, std::string_view what);
-
-    explicit fanout(trouble_handler on_trouble) : on_trouble_(on_trouble) {}
-
     /// A shard joins before any traffic; its index is what follow() names.
     std::size_t add(hub& shard);
     /// Nothing is posted any more (before the hubs go).
@@ -89,7 +85,6 @@ private:
     name_set_ptr stale_copies_ = std::make_shared<name_set>(std::vector<std::string>());
     journal_observer* journal_ = nullptr;
     std::vector<hub*> shards_;
-    trouble_handler on_trouble_;
 };
 
 } // namespace streamld

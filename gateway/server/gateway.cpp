@@ -53,7 +53,7 @@ gateway::gateway(
     std::function<reload_figures()> reloads
 )
     : descriptors_(descriptors), reloads_(std::move(reloads)),
-      identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
+      identity_(read_identity(settings.tls)), who_(settings.credentials),
       listener_(fanout_, rules_, revocation_watch(settings, who_.revocations())),
       engine_(open_store(settings, listener_)),
       watched_(

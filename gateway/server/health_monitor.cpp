@@ -17,7 +17,7 @@ constexpr std::chrono::seconds update_interval{30}; // Between log lines for cha
 const api::status_problem*
 find_problem(const std::vector<api::status_problem>& list, const api::status_problem& wanted) {
     const auto found = std::ranges::find_if(list, [&](const api::status_problem& each) {
-        return each.type == wanted.type && each.stream == wanted.stream;
+        return each.type.name == wanted.type.name && each.stream == wanted.stream;
     });
     return found == list.end() ? nullptr : &*found;
 }
@@ -32,6 +32,7 @@ boost::asio::awaitable<void> health_monitor::run_round() {
     std::vector<store::work_item> subjects;
     const std::vector<store::incident> incidents = health_.incidents().current();
     for (const store::incident& open : incidents) {
+        if (store::is_job(open.work.kind)) continue;
         if (open.work.subject.empty())
             co_await check(open.work);
         else
@@ -56,22 +57,22 @@ boost::asio::awaitable<void> health_monitor::check(store::work_item work) {
 
 void health_monitor::log_changes() {
     auto problems = api::incident_problems(health_.incidents().current(), api::access());
+    std::erase_if(problems, [](const api::status_problem& each) { return each.is_from_job; });
     for (api::status_problem& problem : problems) {
         const api::status_problem* const known = find_problem(logged_, problem);
         if (known != nullptr && known->description == problem.description) continue;
         // One cause can alternate between several symptoms. Naming a session is always news.
-        const bool names_session = problem.description.find(" held by ") != std::string::npos;
-        if (known != nullptr && !names_session && clock::now() < next_update_) {
+        if (known != nullptr && !problem.names_blocker && clock::now() < next_update_) {
             problem = *known;
             continue;
         }
         if (known != nullptr) next_update_ = clock::now() + update_interval;
-        const bool is_error = problem.severity == api::status_severity::error;
+        const bool is_error = problem.type.severity == status_severity::error;
         log::write(
             is_error ? log::level::error : log::level::warning,
             "health",
             problem.description + "; " + problem.remedy,
-            {{"problem", std::string(problem.type)}}
+            {{"problem", std::string(problem.type.name)}}
         );
     }
     for (const api::status_problem& problem : logged_)
@@ -80,7 +81,7 @@ void health_monitor::log_changes() {
                 log::level::info,
                 "health",
                 problems.empty() ? "the store has recovered" : "a problem has ended",
-                {{"problem", std::string(problem.type)},
+                {{"problem", std::string(problem.type.name)},
                  log::optional_field("stream", problem.stream)}
             );
     logged_ = std::move(problems);

@@ -50,11 +50,4 @@ store::job_watch make_migration_logger() {
     };
 }
 
-void log_trouble(boost::system::error_code code, std::string_view what) {
-    if (code)
-        log::write(log::level::error, "store", std::string{what}, {{"reason", code.message()}});
-    else
-        log::write(log::level::info, "store", std::string{what});
-}
-
 } // namespace streamld::app

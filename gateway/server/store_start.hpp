@@ -19,7 +19,4 @@ open_store(const config& settings, store::store_observer& observer);
 /// Returns a watch that logs the progress of a migration at its start, and then every few seconds.
 [[nodiscard]] store::job_watch make_migration_logger();
 
-/// What the store has to say while it is open.
-void log_trouble(boost::system::error_code code, std::string_view what);
-
 } // namespace streamld::app

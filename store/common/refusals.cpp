@@ -36,18 +36,8 @@ error no_numbers_left() {
     return error(errc::full, "the stream has reached the highest possible sequence number");
 }
 
-error too_many_streams() {
-    return error(errc::full, "the store has reached the maximum number of streams");
-}
-
 error too_many_waiting() {
     return error(errc::busy, "too many publishes are waiting");
-}
-
-error stream_locked() {
-    return error(
-        errc::busy, "another transaction has locked the stream and did not release it in time"
-    );
 }
 
 error too_late() {

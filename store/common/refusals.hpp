@@ -24,9 +24,7 @@ namespace streamld::store {
 [[nodiscard]] error stream_closed(offset_t head);
 [[nodiscard]] error idempotency_conflict();
 [[nodiscard]] error no_numbers_left();
-[[nodiscard]] error too_many_streams();
 [[nodiscard]] error too_many_waiting();
-[[nodiscard]] error stream_locked();
 
 /// The deadline passed before the write's turn came.
 [[nodiscard]] error too_late();

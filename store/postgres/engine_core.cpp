@@ -17,11 +17,6 @@ constexpr std::chrono::seconds monitor_interval{1};
 constexpr std::chrono::seconds monitor_timeout{5};
 constexpr std::chrono::seconds size_interval{30};
 
-dsn listen_place(const dsn& store, const std::string& listen_url) {
-    const dsn place = listen_url.empty() ? store : dsn::parse(listen_url);
-    return place.with("application_name", "streamld listen");
-}
-
 pool_limits pool_limits_for(const postgres_options& options) {
     const std::size_t requested = std::max<std::size_t>(options.connections_max, 1);
     return {.connections_max = requested + further_connections, .workload_max = requested};
@@ -30,33 +25,32 @@ pool_limits pool_limits_for(const postgres_options& options) {
 } // namespace
 
 engine_core::engine_core(const dsn& where, const open_options& chosen, store_observer* given)
-    : where_(where), listen_at_(listen_place(where, chosen.postgres.listen_url)),
-      observer(given != nullptr ? *given : nobody_), options(chosen),
+    : where_(where), observer(given != nullptr ? *given : nobody_), options(chosen),
       connections(loop.executor(), where_, pool_limits_for(options.postgres)),
-      appends(loop, connections, options, publish_health, observer, incidents, make_hooks(true)),
+      appends(loop, connections, options, incidents, make_hooks(true)),
       captures(
           loop,
           connections,
           restores,
           [this] {
-              if (changes.is_by_polling()) changes.poke();
+              if (!notifications.is_receiving()) polls.request_poll();
           },
           observer,
+          incidents,
           options
       ),
-      changes(
+      watching{
           loop,
-          listen_at_,
           connections,
-          {peers,
-           restores,
-           standby,
-           [this](std::string_view stream) { captures.note_growth(stream); },
-           [this] { captures.note_unknown_growth(); }},
+          options,
           observer,
-          options
-      ) {
-    connections.on_outage([this] { changes.note_outage(); });
+          incidents,
+          peers,
+          restores,
+          standby,
+          [this](std::string_view stream) { captures.note_growth(stream); },
+          [this] { captures.note_unknown_growth(); }} {
+    connections.on_outage([this] { polls.note_outage(); });
     connections.admit_by([this](workload kind, deadline_t until, bool is_new) {
         return admit(kind, until, is_new);
     });
@@ -66,7 +60,8 @@ engine_core::engine_core(const dsn& where, const open_options& chosen, store_obs
 void engine_core::start() {
     appends.start();
     peers.start();
-    changes.start();
+    polls.start();
+    if (!is_read_only() && options.postgres.notify) notifications.start();
     captures.start();
     loop.spawn(monitor());
     if (!is_read_only()) sweeps.start();
@@ -90,7 +85,8 @@ void engine_core::close_parts() {
     appends.close();
     peers.close();
     captures.close();
-    changes.close();
+    polls.close();
+    notifications.close();
     sweeps.close();
     connections.cancel_logins();
 }
@@ -99,28 +95,28 @@ commit_hooks engine_core::make_hooks(bool is_in_order) {
     commit_hooks made;
     made.committed = [this, is_in_order](commit_report stored, ended_streams ended) {
         if (!stored.empty()) observer.committed(stored);
-        changes.saw_own(stored, is_in_order);
-        changes.saw_own(ended);
+        if (!changes.note_own(stored, ended, is_in_order)) polls.request_poll();
         if (options.postgres.notify) peers.add(stored, ended);
         if (!ended.empty()) observer.grown(std::move(ended));
     };
     made.deleted = [this](const stream_deletion& deletion) {
-        changes.tell_deleted(deletion);
+        changes.report_deletions({{{deletion.info.stream, deletion.info.bounds.head}, deletion.id}}
+        );
         if (options.postgres.notify) peers.add_deletion(deletion.info.stream);
     };
     made.trimmed = [this](std::int64_t events) { sweeps.note_trim(events); };
     made.failed = [this](const postgres_fault& fault) {
-        if (fault.may_have_committed()) changes.poke();
+        if (fault.may_have_committed()) polls.request_poll();
         connections.renew_after(fault);
     };
-    made.request_poll = [this] { changes.poke(); };
+    made.request_poll = [this] { polls.request_poll(); };
     made.has_current_functions = [this] { return restores.has_current_functions(); };
     return made;
 }
 
 /// A standby could be promoted between the check and a publish, so it gets no publish at all.
 awaitable<void> engine_core::admit(workload kind, deadline_t until, bool is_new) {
-    co_await changes.look_after_outage(until, is_new);
+    co_await polls.await_restore_check(until, is_new);
     const bool is_publish = kind == workload::publish || kind == workload::held_publish;
     if (!is_publish || !restores.awaits_promotion()) co_return;
     const postgres_fault fault = fault_of("25006", "the server is a standby");
@@ -134,23 +130,25 @@ awaitable<nothing> engine_core::probe(caller_lane& lane, deadline_t deadline) {
             return ask(db, query(poll_position_sql), deadline);
         };
         co_await lane.run_on<result>(workload::watch, std::move(read), deadline, 2);
-        co_await changes.look_after_outage(deadline, true);
+        co_await polls.await_restore_check(deadline, true);
         co_return nothing{};
     }
-    if (publish_health.is_known_good() || probe_health_.is_known_good()) co_return nothing{};
+    if (incidents.has_just_succeeded(work_kind::commit) ||
+        incidents.has_just_succeeded(work_kind::probe))
+        co_return nothing{};
     auto touch = [deadline](connection& db) {
         return write_durably(db, query(write_probe_sql), deadline);
     };
     try {
         co_await lane.run_on<result>(workload::probe, std::move(touch), deadline, 1);
     } catch (const postgres_fault& fault) {
-        probe_health_.bad(fault, fault.for_log());
+        incidents.job_failed({work_kind::probe}, fault, fault.for_log());
         if (!fault.is_read_only()) throw;
         throw error(
             fault.which(), fault.detail() + " (to serve reads from a standby, use --read-only)"
         );
     }
-    probe_health_.good();
+    incidents.job_succeeded({work_kind::probe}, "the store accepts writes again");
     co_return nothing{};
 }
 
@@ -158,9 +156,9 @@ engine_figures engine_core::figures() const noexcept {
     engine_figures sizes;
     sizes.store_bytes = store_bytes_.load(std::memory_order_relaxed);
     sizes.waiting_appends = appends.waiting();
-    sizes.is_woken_by_polling = changes.is_by_polling();
-    sizes.connections = connections.open_connections() + (changes.is_listening() ? 1 : 0);
-    sizes.reconnects = changes.reconnects();
+    sizes.is_woken_by_polling = !notifications.is_receiving();
+    sizes.connections = connections.open_connections() + (notifications.is_connected() ? 1 : 0);
+    sizes.reconnects = notifications.reconnects();
     sizes.held_streams = appends.held_streams_now();
     if (is_read_only()) sizes.replica = standby.figures();
     return sizes;
@@ -179,7 +177,7 @@ awaitable<void> engine_core::monitor() {
                 co_await measure_size(now + monitor_timeout);
             }
         } catch (const error&) {
-            // The watcher reports outages.
+            // The poller reports outages.
         }
         if (!is_closing_) co_await closing_.wait(now + monitor_interval);
     }

@@ -10,7 +10,7 @@
 #include "store/postgres/append/transaction.hpp"
 #include "store/postgres/read/journal_table.hpp"
 #include "store/postgres/retention/sweeper.hpp"
-#include "store/postgres/watch/watcher.hpp"
+#include "store/postgres/watch/listener.hpp"
 
 #include <atomic>
 #include <mutex>
@@ -47,13 +47,11 @@ private:
 
     silent_observer nobody_;
     const dsn where_;
-    const dsn listen_at_;
 
 public:
     store_observer& observer;
     const open_options options;
-    incident_list incidents;
-    write_health publish_health{observer, "publishes succeed again"};
+    incident_list incidents{observer};
     engine_loop loop;
     pool connections;
     const commit_hooks hooks = make_hooks(false);
@@ -63,13 +61,15 @@ public:
     restore_detector restores{observer, is_read_only()};
     standby_monitor standby{observer};
     capture_relay captures;
-    watcher changes;
+    const watch_services watching;
+    watcher changes{watching};
+    poller polls{watching, changes};
+    listener notifications{watching, where_, changes, polls};
     sweeper sweeps{loop, connections, restores, incidents};
     journal_reader journal{loop, restores, is_read_only() ? &standby : nullptr};
-    health_checks checks{loop, connections, publish_health, captures};
+    health_checks checks{loop, connections, incidents, captures};
 
 private:
-    write_health probe_health_{observer, "the store accepts writes again"};
     signal closing_{loop.executor()};
     bool is_closing_ = false;
     std::atomic<std::uint64_t> store_bytes_{0};

@@ -50,7 +50,8 @@ public:
             co_return co_await core_->appends.append(std::move(publish), deadline);
         } catch (const error& failure) {
             // A locked stream has its own incident.
-            if (is_store_failure(failure) && failure.detail() != stream_locked().detail())
+            if (is_store_failure(failure) &&
+                classify(failure).cause() != failure_cause::stream_locked)
                 core_->incidents.note_failure({work_kind::write}, failure);
             throw;
         }

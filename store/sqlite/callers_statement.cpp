@@ -42,7 +42,7 @@ int authorize(void* refused, int action, const char*, const char*, const char*, 
                             kind == SQLITE_AUTH || kind == SQLITE_TOOBIG || kind == SQLITE_LOCKED;
     if (is_callers) throw error(errc::statement, sqlite3_errmsg(db));
     throw storage_fault(
-        meaning_of(result), "a storage error occurred during the caller's statement"
+        describe(cause_of(result)).code, "a storage error occurred during the caller's statement"
     );
 }
 

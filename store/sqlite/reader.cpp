@@ -21,7 +21,15 @@ void reader::in_snapshot(const std::function<void()>& work) {
         files_.make_durable(seen_change_);
     } catch (const storage_fault& fault) {
         db_.reset();
-        if (fault.which() == errc::corrupt) damage_.report();
+        // This incident never ends, because SQLite repairs nothing, and writes can spread the
+        // damage.
+        if (fault.which() == errc::corrupt)
+            incidents_.job_failed(
+                {work_kind::integrity},
+                fault,
+                "part of the database file is damaged and cannot be read; stop the gateway and "
+                "restore a backup"
+            );
         throw;
     } catch (...) {
         if (db_ && !db_->roll_back()) db_.reset();

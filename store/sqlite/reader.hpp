@@ -2,16 +2,16 @@
 // A read-only connection. Each read is one short transaction, and its result is durable before the
 // caller gets it. One worker thread uses a reader at a time.
 
+#include "store/incident_list.hpp"
 #include "store/sqlite/file/held_files.hpp"
-#include "store/sqlite/file/seen_damage.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 namespace streamld::store::sqlite {
 
 class reader {
 public:
-    reader(database_settings settings, held_files& files, seen_damage& damage)
-        : settings_(std::move(settings)), files_(files), damage_(damage) {}
+    reader(database_settings settings, held_files& files, incident_list& incidents)
+        : settings_(std::move(settings)), files_(files), incidents_(incidents) {}
 
     /// Runs `work` in one snapshot. After a storage error, the next call opens a new connection.
     void in_snapshot(const std::function<void()>& work);
@@ -50,7 +50,7 @@ private:
 
     const database_settings settings_;
     held_files& files_;
-    seen_damage& damage_;
+    incident_list& incidents_;
     std::unique_ptr<connection> db_;
     std::int64_t seen_change_ = 0; // The newest change that this read can reveal.
 };

@@ -28,11 +28,14 @@ using boost::asio::awaitable;
 constexpr std::size_t waiting_reads_max = 65536;
 
 std::vector<std::unique_ptr<reader>> make_readers(
-    const database_settings& settings, held_files& files, seen_damage& damage, std::size_t count
+    const database_settings& settings,
+    held_files& files,
+    incident_list& incidents,
+    std::size_t count
 ) {
     std::vector<std::unique_ptr<reader>> readers;
     for (std::size_t i = 0; i < std::max<std::size_t>(count, 1); ++i)
-        readers.push_back(std::make_unique<reader>(settings, files, damage));
+        readers.push_back(std::make_unique<reader>(settings, files, incidents));
     return readers;
 }
 
@@ -50,12 +53,14 @@ class sqlite_engine final : public engine, public retention_store, public store_
 public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
-          settings_(prepare_database(path, options)), files_(settings_), damage_(observer_),
-          space_(settings_.path, observer_), board_(observer_),
-          watcher_(settings_, options.poll_interval, observer_, files_, board_),
-          checkpointer_(settings_, options.wal_bytes_max, observer_, files_, space_),
+          settings_(prepare_database(path, options)), files_(settings_),
+          space_(settings_.path, incidents_), board_(observer_),
+          watcher_(settings_, options.poll_interval, incidents_, observer_, files_, board_),
+          checkpointer_(settings_, options.wal_bytes_max, incidents_, files_, space_),
           writer_(settings_, options, observer_, files_, board_, signals()),
-          readers_(make_readers(settings_, files_, damage_, options.readers), waiting_reads_max) {
+          readers_(
+              make_readers(settings_, files_, incidents_, options.readers), waiting_reads_max
+          ) {
         if (!settings_.schema_note.empty()) observer_.trouble({}, settings_.schema_note);
         watcher_.start([this] { writer_.look_again(); });
     }
@@ -319,9 +324,10 @@ public:
 
     awaitable<void> probe(deadline_t deadline) override {
         files_.check();
-        damage_.check();
+        if (incidents_.failure_of(work_kind::integrity))
+            throw classified_error(failure_cause::file_damaged);
         space_.check();
-        if (writer_.health().is_known_good()) co_return;
+        if (incidents_.has_just_succeeded(work_kind::commit)) co_return;
         co_await run_update<&write_probe>(deadline);
     }
 
@@ -334,7 +340,7 @@ public:
             if (work.kind == work_kind::read) co_await read(std::move(page), deadline);
             if (work.kind == work_kind::write) co_await probe(deadline);
         } catch (const error& failure) {
-            found.failure.emplace(failure.which(), failure.detail());
+            found.failure = classify(failure);
         }
         co_return found;
     }
@@ -415,8 +421,12 @@ private:
             checkpointer_.log_has_pages(pages);
             space_.log_has_pages(db, pages);
         };
+        tell.has_written = [this] {
+            incidents_.job_succeeded({work_kind::commit}, "the store accepts writes again");
+        };
         tell.failed = [this](const error& failure) {
             if (failure.which() == errc::full) static_cast<void>(space_.spend());
+            incidents_.job_failed({work_kind::commit}, failure, failure.detail());
             incidents_.note_failure({work_kind::write}, failure);
         };
         return tell;
@@ -436,9 +446,8 @@ private:
     silent_observer nobody_;
     store_observer& observer_;
     const database_settings settings_;
-    incident_list incidents_;
+    incident_list incidents_{observer_};
     held_files files_;
-    seen_damage damage_;
     space_reserve space_;
     change_board board_;
     watcher watcher_;

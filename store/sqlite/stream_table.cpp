@@ -95,7 +95,7 @@ stream_row create_stream(
     connection& db, const std::string& name, std::int64_t created_at, const std::string& epoch
 ) {
     const std::int64_t id = *db.integer("SELECT id FROM streamld_next_id");
-    if (id > stream_id_max) throw too_many_streams();
+    if (id > stream_id_max) throw classified_error(failure_cause::stream_limit);
     constexpr const char* sql = R"(
         INSERT INTO streamld_stream (id, name, epoch, head, horizon, created_at)
         VALUES (?1, ?2, coalesce(nullif(?3, ''), lower(hex(randomblob(8)))), ?4, ?4, ?5))";

@@ -36,13 +36,13 @@ struct watcher::change {
 watcher::watcher(
     const database_settings& settings,
     std::chrono::milliseconds poll_interval,
+    incident_list& incidents,
     store_observer& observer,
     held_files& files,
     change_board& board
 )
     : settings_(settings), poll_interval_(poll_interval), observer_(observer), files_(files),
-      board_(board), signal_(settings.path),
-      trouble_(observer, "the store can be watched for changes again") {
+      board_(board), signal_(settings.path), incidents_(incidents) {
     open();
     board_.raise_reported(newest_change(*db_));
     board_.restores().remember(find_newest_publish(*db_));
@@ -83,11 +83,13 @@ void watcher::serve() {
                 look_for_a_while();
             }
             check_periodically();
-            trouble_.clear();
+            incidents_.job_succeeded(
+                {work_kind::file_watch}, "the store can be watched for changes again"
+            );
         } catch (const error& fault) {
             db_.reset();
             has_missed_ = true;
-            trouble_.raise(fault);
+            incidents_.job_failed({work_kind::file_watch}, fault, fault.detail());
             // A signal that keeps coming must not make this loop spin.
             if (reason == file_signal::reason::written) signal_.wait(std::chrono::milliseconds(50));
         }

@@ -5,8 +5,7 @@
 // range, whatever the number of streams.
 
 #include "store/capture/status.hpp"
-#include "store/common/trouble.hpp"
-#include "store/engine.hpp"
+#include "store/incident_list.hpp"
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/file/file_signal.hpp"
 #include "store/sqlite/file/held_files.hpp"
@@ -28,6 +27,7 @@ public:
     watcher(
         const database_settings& settings,
         std::chrono::milliseconds poll_interval,
+        incident_list& incidents,
         store_observer& observer,
         held_files& files,
         change_board& board
@@ -74,7 +74,7 @@ private:
     held_files& files_;
     change_board& board_;
     file_signal signal_;
-    trouble_report trouble_;
+    incident_list& incidents_;
     capture_list captures_;
     std::string capture_stamp_;
     deadline_t next_periodic_check_{};

@@ -37,7 +37,7 @@ writer::writer(
     signals tell
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
-      tell_(std::move(tell)), queue_(options), health_(observer, "the store accepts writes again") {
+      tell_(std::move(tell)), queue_(options) {
     transaction(); // Opening the connection finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
@@ -151,7 +151,7 @@ void writer::finish_commit() {
     transaction_->report(observer_);
     if (!transaction_->has_written()) return;
     tell_.wal_has_pages(transaction_->database(), transaction_->wal_pages());
-    health_.good();
+    tell_.has_written();
 }
 
 void writer::commit_group() {
@@ -211,8 +211,7 @@ std::exception_ptr writer::recover(const error& fault) noexcept {
     // A connection that met an I/O fault is not trusted again; the next turn opens another.
     if (!is_usable || !is_passing) transaction_.reset();
     tell_.failed(fault);
-    health_.bad(fault, fault.detail());
-    return std::make_exception_ptr(fault);
+    return std::make_exception_ptr(classify(fault));
 }
 
 // ---------------------------------------------------------------- transactions of the callers

@@ -13,7 +13,6 @@
 // - A larger page cache, mmap, and spreading a checkpoint's writes with sync_file_range gain little
 //   or nothing.
 
-#include "store/common/write_health.hpp"
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/write_queue.hpp"
@@ -31,6 +30,7 @@ public:
         std::function<void()> foreign_commit; // Somebody else committed since the last turn.
         std::function<void()> rests;          // From now on it does not look for such.
         std::function<void(connection&, int)> wal_has_pages; // After a commit of ours.
+        std::function<void()> has_written;
         std::function<void(const error&)> failed;
     };
 
@@ -71,8 +71,6 @@ public:
     /// Takes a turn without a write: what somebody else did to the store is met under its lock.
     void look_again();
 
-    [[nodiscard]] const write_health& health() const noexcept { return health_; }
-
     [[nodiscard]] std::size_t waiting() const noexcept { return queue_.size(); }
 
     /// Takes nothing new, finishes what waits, joins. Blocks.
@@ -103,7 +101,6 @@ private:
     change_board& board_;
     const signals tell_;
     write_queue queue_;
-    write_health health_;
 
     // Only for the writer's thread.
     sweep_plan sweep_;

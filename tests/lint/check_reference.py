@@ -64,6 +64,11 @@ def documented_endpoints() -> set[str]:
     return {without_placeholder_names(found) for title in titles for found in re.findall(r"`([A-Z]+ /[^`?]*)", title)}
 
 
+def documented_problems() -> set[str]:
+    first_cells = re.findall(r"\n\| (`[^|]*)", (ROOT / "docs/operations/monitoring.md").read_text())
+    return set(re.findall(r"`([a-z-]+)`", " ".join(first_cells)))
+
+
 def messages() -> set[str]:
     description = json.loads((ROOT / "gateway/api/site/documents/asyncapi.json").read_text())
     described = {entry["examples"][0]["payload"]["@type"] for entry in description["components"]["messages"].values()}
@@ -88,6 +93,8 @@ def subjects() -> list[Subject]:
                 "add a heading with `METHOD /path` to a page, or a table row that starts with it"),
         Subject("WebSocket message", messages(), in_headings("websocket.md", r"\w+") | sse_events, 15,
                 "add a heading with its @type to websocket.md, or with its event name to sse.md"),
+        Subject("problem type", set(re.findall(r'\{"([a-z-]+)"', (ROOT / "gateway/base/problem_type.hpp").read_text())),
+                documented_problems(), 25, "add a row to the table in docs/operations/monitoring.md"),
         Subject("error", set(slugs), in_headings("errors.md", r"^`?([a-z-]+)`?$"), 22, "add a heading to errors.md"),
     ]
 

@@ -12,8 +12,7 @@ WITH RECURSIVE chain (pid, depth) AS (
     FROM chain
     WHERE depth < 4
 )
-SELECT pid::bigint, coalesce(application_name, ''),
-    coalesce(CASE WHEN wait_event = 'SyncRep' THEN 'waiting for a synchronous standby' ELSE state END, '')
+SELECT pid::bigint, application_name, state, wait_event = 'SyncRep'
 FROM chain
 LEFT JOIN pg_stat_activity USING (pid)
 WHERE depth > 0

@@ -1,6 +1,5 @@
 #include "store/postgres/admin/health_checks.hpp"
 
-#include "store/common/refusals.hpp"
 #include "store/postgres/append/append_group.hpp"
 #include "store/postgres/consumer_table.hpp"
 #include "store/postgres/read/event_table.hpp"
@@ -87,7 +86,7 @@ struct health_checks::blocker_search {
 
     std::int64_t pid = 0;
     signal changed;
-    std::string blocker;
+    std::optional<lock_holder> blocker;
     bool is_wanted = true;
 };
 
@@ -97,7 +96,7 @@ awaitable<diagnosis> health_checks::check(work_item work, deadline_t deadline) {
     if (work.kind != work_kind::read && awaits_standby_) {
         // Those commits also hold the locks of their streams, which is not a separate problem.
         if (work.kind != work_kind::stream_lock)
-            found.failure.emplace(errc::unavailable, missing_standby_detail);
+            found.failure.emplace(failure_cause::missing_standby);
         co_return found;
     }
     if (work.kind == work_kind::capture) co_return co_await check_capture(work.subject, deadline);
@@ -107,10 +106,10 @@ awaitable<diagnosis> health_checks::check(work_item work, deadline_t deadline) {
     try {
         found = co_await std::move(checking);
     } catch (const error& failure) {
-        found.failure.emplace(failure.which(), failure.detail());
+        found.failure = classify(failure);
     }
     // Requests can also wait for the lock of a row that the check does not need.
-    if (found.blocker.empty()) found.blocker = co_await find_blocker(0, deadline);
+    if (!found.blocker) found.blocker = co_await find_blocker(0, deadline);
     co_return found;
 }
 
@@ -154,7 +153,7 @@ awaitable<diagnosis> health_checks::check_stream_lock(std::string stream, deadli
         rows.empty() ? found.failure && found.failure->which() == errc::busy
                      : answers_of(rows.at(rows.size() - 2)).at(0).verdict == append_verdict::held;
     found.failure.reset();
-    if (is_locked) found.failure.emplace(stream_locked());
+    if (is_locked) found.failure.emplace(failure_cause::stream_locked);
     co_return found;
 }
 
@@ -167,8 +166,9 @@ awaitable<diagnosis> health_checks::check_capture(std::string capture, deadline_
         through = co_await find_newest_queued(*db, stream, "NaN", deadline);
     } catch (const postgres_fault& fault) {
         // If the relay cannot read the queue either, no change can be published.
-        if (fault.ends_connection() || !captures_.failure()) throw;
-        co_return diagnosis{captures_.failure()};
+        const diagnosis relay{incidents_.failure_of(work_kind::capture_relay)};
+        if (fault.ends_connection() || !relay.failure) throw;
+        co_return relay;
     }
     if (through.empty()) co_return diagnosis();
     db.give_back();
@@ -180,8 +180,8 @@ awaitable<diagnosis> health_checks::check_capture(std::string capture, deadline_
     db = co_await pool_.acquire(workload::service, deadline);
     const std::string remaining = co_await find_newest_queued(*db, stream, through, deadline);
     if (remaining.empty()) co_return diagnosis();
-    if (!found.failure) found.failure = captures_.failure();
-    if (!found.failure) found.failure.emplace(errc::busy, capture_backlog_detail);
+    if (!found.failure) found.failure = incidents_.failure_of(work_kind::capture_relay);
+    if (!found.failure) found.failure.emplace(failure_cause::capture_backlog);
     co_return found;
 }
 
@@ -204,8 +204,8 @@ awaitable<diagnosis> health_checks::run_transaction(
     } catch (const postgres_fault& fault) {
         pool_.renew_after(fault);
         // An application's trigger or constraint may reject the trial event but accept its own.
-        if (!fault.is_rejection() || publishes_.is_failing())
-            found.failure.emplace(fault.which(), fault.detail());
+        if (!fault.is_rejection() || incidents_.failure_of(work_kind::commit))
+            found.failure = classify(fault);
     }
     state->is_wanted = false; // The search must end even if nothing has blocked the check.
     state->changed.notify();
@@ -214,26 +214,22 @@ awaitable<diagnosis> health_checks::run_transaction(
 }
 
 awaitable<void> health_checks::search(std::shared_ptr<blocker_search> state, deadline_t deadline) {
-    while (state->is_wanted && state->blocker.empty()) {
+    while (state->is_wanted && !state->blocker) {
         co_await state->changed.wait(clock::now() + blocker_search_delay);
         if (state->is_wanted) state->blocker = co_await find_blocker(state->pid, deadline);
     }
 }
 
-/// Returns an empty string if there is none, or if the server cannot be asked.
-awaitable<std::string> health_checks::find_blocker(std::int64_t pid, deadline_t deadline) {
+/// Returns nothing if there is none, or if the server cannot be asked.
+awaitable<std::optional<lock_holder>>
+health_checks::find_blocker(std::int64_t pid, deadline_t deadline) {
     try {
         const lease db = co_await pool_.acquire(workload::watch, deadline);
         query select(query_file("admin/find_blocker"), pid);
         const result rows = co_await ask(*db, std::move(select), deadline);
-        if (rows.rows() == 0) co_return std::string();
-        const auto [blocker, application, state] =
-            rows.one<std::int64_t, std::string, std::string>();
-        if (blocker == 0) co_return prepared_transaction_blocker;
-        co_return "process " + std::to_string(blocker) + " (application '" + application +
-            (state.empty() ? "')" : "', " + state + ')');
+        co_return rows.first<lock_holder>();
     } catch (const error&) {
-        co_return std::string();
+        co_return std::nullopt;
     }
 }
 

@@ -3,7 +3,6 @@
 // finds the session that holds it. This class also asks the server whether overdue commits are
 // still running. The engine owns it. Runs on the engine's loop.
 
-#include "store/common/write_health.hpp"
 #include "store/health.hpp"
 #include "store/postgres/capture/relay.hpp"
 #include "store/postgres/engine_loop.hpp"
@@ -30,10 +29,10 @@ public:
     health_checks(
         engine_loop& loop,
         pool& connections,
-        const write_health& publishes,
+        const incident_list& incidents,
         const capture_relay& captures
     )
-        : loop_(loop), pool_(connections), publishes_(publishes), captures_(captures) {}
+        : loop_(loop), pool_(connections), incidents_(incidents), captures_(captures) {}
 
     /// See store_health::check().
     boost::asio::awaitable<diagnosis> check(work_item work, deadline_t deadline);
@@ -53,11 +52,12 @@ private:
         workload kind, std::vector<query> statements, deadline_t deadline, std::vector<result>& rows
     );
     boost::asio::awaitable<void> search(std::shared_ptr<blocker_search> state, deadline_t deadline);
-    boost::asio::awaitable<std::string> find_blocker(std::int64_t pid, deadline_t deadline);
+    boost::asio::awaitable<std::optional<lock_holder>>
+    find_blocker(std::int64_t pid, deadline_t deadline);
 
     engine_loop& loop_;
     pool& pool_;
-    const write_health& publishes_;
+    const incident_list& incidents_;
     const capture_relay& captures_;
     bool awaits_standby_ = false; // One of the engine's own commits does.
 };

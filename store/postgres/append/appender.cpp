@@ -22,14 +22,12 @@ appender::appender(
     engine_loop& loop,
     pool& connections,
     const open_options& options,
-    write_health& health,
-    store_observer& observer,
     incident_list& incidents,
     commit_hooks hooks
 )
-    : loop_(loop), options_(options), health_(health), pool_(connections),
-      commit_(health, std::move(hooks)), changed_(loop.executor()), expiring_(loop.executor()),
-      held_(loop, connections, observer, incidents, health, commit_, options_) {}
+    : loop_(loop), options_(options), pool_(connections), commit_(incidents, std::move(hooks)),
+      changed_(loop.executor()), expiring_(loop.executor()),
+      held_(loop, connections, incidents, commit_, options_) {}
 
 void appender::start() {
     loop_.spawn(serve_groups());
@@ -179,9 +177,7 @@ boost::asio::awaitable<lease> appender::writer() {
         // No connection came free in time: try again.
     }
     if (!fault) co_return db;
-    health_.bad(*fault, fault->for_log());
-    append_list old = queue_.take_older(clock::now() - options_.postgres.outage_patience);
-    refuse(old, std::make_exception_ptr(error(fault->which(), fault->detail())));
+    commit_.refuse_all(queue_.take_older(clock::now() - options_.postgres.outage_patience), *fault);
     co_await expiring_.wait(clock::now() + reconnect_pause);
     co_return db;
 }

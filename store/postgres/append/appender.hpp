@@ -26,8 +26,6 @@ public:
         engine_loop& loop,
         pool& connections,
         const open_options& options,
-        write_health& health,
-        store_observer& observer,
         incident_list& incidents,
         commit_hooks hooks
     );
@@ -62,7 +60,6 @@ private:
 
     engine_loop& loop_;
     const open_options options_;
-    write_health& health_;
     pool& pool_;
     append_counts counts_; // Before what holds publishes.
     group_commit commit_;

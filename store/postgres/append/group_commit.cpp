@@ -33,13 +33,14 @@ bool may_be_of_one(const postgres_fault& fault) {
 
 } // namespace
 
-void refuse_late(append_list& members, deadline_t now, error (*cause)()) {
+void refuse_late(append_list& members, deadline_t now, bool is_locked) {
     append_list late;
     for (auto& member : members)
         if (member->deadline <= now) late.push_back(std::move(member));
     if (late.empty()) return;
     std::erase(members, nullptr);
-    refuse(late, std::make_exception_ptr(cause()));
+    const classified_error locked(failure_cause::stream_locked);
+    refuse(late, std::make_exception_ptr(is_locked ? locked : classify(too_late())));
 }
 
 // ---------------------------------------------------------------- a group
@@ -76,8 +77,9 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
         append_list held = co_await run_singly(db, std::move(members), wait);
         co_return held;
     }
-    fail(members, *fault);
-    co_return members;
+    hooks_.failed(*fault);
+    refuse_all(std::move(members), *fault);
+    co_return append_list();
 }
 
 // So that whoever brought the fault in fails alone.
@@ -101,7 +103,7 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
             stored.add(members[i]->publish, answers[i]);
     // Where nothing was written, nothing is known of writing.
     if (!stored.empty()) {
-        health_.good();
+        incidents_.job_succeeded({work_kind::commit}, "publishes succeed again");
         hooks_.committed(stored.appends, std::move(stored.ended));
     }
     const answers_together batch;
@@ -117,10 +119,9 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
     return held;
 }
 
-void group_commit::fail(append_list& members, const postgres_fault& fault) {
-    health_.bad(fault, fault.for_log());
-    hooks_.failed(fault);
-    refuse(members, std::make_exception_ptr(error(fault.which(), fault.detail())));
+void group_commit::refuse_all(append_list members, const postgres_fault& fault) {
+    incidents_.job_failed({work_kind::commit}, fault, fault.for_log());
+    refuse(members, std::make_exception_ptr(classify(fault)));
 }
 
 } // namespace streamld::store::postgres

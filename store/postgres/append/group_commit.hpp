@@ -3,7 +3,7 @@
 // Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
 
 #include "store/common/refusals.hpp"
-#include "store/common/write_health.hpp"
+#include "store/incident_list.hpp"
 #include "store/postgres/append/append_queue.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
@@ -15,25 +15,27 @@ namespace streamld::store::postgres {
 
 class group_commit {
 public:
-    group_commit(write_health& health, commit_hooks hooks)
-        : health_(health), hooks_(std::move(hooks)) {}
+    group_commit(incident_list& incidents, commit_hooks hooks)
+        : incidents_(incidents), hooks_(std::move(hooks)) {}
 
     /// Answers all but those whose stream is held by another transaction, which come back. `wait`:
     /// how long to wait for it, where all are of one stream; zero: not at all.
     boost::asio::awaitable<append_list>
     run(connection& db, append_list members, std::chrono::milliseconds wait);
 
+    /// Records the failure, and gives it to the members as their result.
+    void refuse_all(append_list members, const postgres_fault& fault);
+
 private:
     boost::asio::awaitable<append_list>
     run_singly(connection& db, append_list members, std::chrono::milliseconds wait);
     append_list settle(append_list members, const std::vector<append_answer>& answers);
-    void fail(append_list& members, const postgres_fault& fault);
 
-    write_health& health_;
+    incident_list& incidents_;
     commit_hooks hooks_;
 };
 
 /// Everybody whose deadline has passed is refused and taken out.
-void refuse_late(append_list& members, deadline_t now, error (*cause)() = &too_late);
+void refuse_late(append_list& members, deadline_t now, bool is_locked = false);
 
 } // namespace streamld::store::postgres

@@ -1,7 +1,5 @@
 #include "store/postgres/append/held_streams.hpp"
 
-#include "store/common/refusals.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -30,14 +28,12 @@ constexpr milliseconds suspicious_hold{500};
 held_streams::held_streams(
     engine_loop& loop,
     pool& connections,
-    store_observer& observer,
     incident_list& incidents,
-    write_health& health,
     group_commit& commit,
     const open_options& options
 )
-    : loop_(loop), pool_(connections), observer_(observer), incidents_(incidents), health_(health),
-      commit_(commit), options_(options), has_turn_(loop.executor()) {}
+    : loop_(loop), pool_(connections), incidents_(incidents), commit_(commit), options_(options),
+      has_turn_(loop.executor()) {}
 
 void held_streams::start() {
     for (std::size_t lane = 0; lane < lanes; ++lane)
@@ -67,7 +63,7 @@ void held_streams::push(pending_ptr next) {
 }
 
 void held_streams::refuse_late(deadline_t now) {
-    const auto fault = std::make_exception_ptr(stream_locked());
+    const auto fault = std::make_exception_ptr(classified_error(failure_cause::stream_locked));
     for (auto& [name, held] : streams_) {
         append_list late = held.queue.take_late(now);
         refuse(late, fault);
@@ -117,13 +113,12 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
         co_return false;
     }
     if (fault) {
-        health_.bad(*fault, fault->for_log());
-        append_list old = held.queue.take_older(clock::now() - options_.postgres.outage_patience);
-        refuse(old, std::make_exception_ptr(error(fault->which(), fault->detail())));
+        const auto oldest = clock::now() - options_.postgres.outage_patience;
+        commit_.refuse_all(held.queue.take_older(oldest), *fault);
         co_return false;
     }
     append_list members = held.queue.take_group(options_.group_events_max, group_bytes_max);
-    postgres::refuse_late(members, clock::now(), &stream_locked);
+    postgres::refuse_late(members, clock::now(), true);
     if (members.empty()) co_return true;
     const milliseconds wait = patience(members);
     append_list left = co_await commit_.run(*db, std::move(members), wait);
@@ -146,7 +141,7 @@ boost::asio::awaitable<void> held_streams::attempt_together(connection& db) {
             waiting.push(std::move(next));
     append_list members = waiting.take_group(options_.group_events_max, group_bytes_max);
     add(waiting.take_all());
-    postgres::refuse_late(members, clock::now(), &stream_locked);
+    postgres::refuse_late(members, clock::now(), true);
     if (!members.empty()) {
         append_list left = co_await commit_.run(db, std::move(members), milliseconds(0));
         add(std::move(left));
@@ -171,19 +166,20 @@ milliseconds held_streams::patience(const append_list& members) const {
     return std::clamp(left, wait_least, turns_.empty() ? wait_alone : wait_in_turn);
 }
 
-/// A program that uses the library has no health checks, so the observer is told as well.
 void held_streams::report(const std::string& stream, held_stream& held) {
+    held.is_reported = true;
     incidents_.request_check({work_kind::stream_lock, stream});
-    if (std::exchange(held.is_reported, true)) return;
-    observer_.trouble(
-        make_error_code(errc::busy),
+    incidents_.job_failed(
+        {work_kind::held_stream, stream},
+        classified_error(failure_cause::stream_locked),
         "publishes to stream \"" + stream + "\" are blocked by another transaction"
     );
 }
 
 void held_streams::finish(const std::string& stream) {
+    constexpr const char* recovery = "no more publishes are waiting for stream \"";
     if (streams_.at(stream).is_reported)
-        observer_.trouble({}, "no more publishes are waiting for stream \"" + stream + '"');
+        incidents_.job_succeeded({work_kind::held_stream, stream}, recovery + stream + '"');
     streams_.erase(stream);
     note_count();
     if (is_closing_ && streams_.empty()) has_turn_.notify();

@@ -22,9 +22,7 @@ public:
     held_streams(
         engine_loop& loop,
         pool& connections,
-        store_observer& observer,
         incident_list& incidents,
-        write_health& health,
         group_commit& commit,
         const open_options& options
     );
@@ -68,9 +66,7 @@ private:
 
     engine_loop& loop_;
     pool& pool_;
-    store_observer& observer_;
     incident_list& incidents_;
-    write_health& health_;
     group_commit& commit_;
     const open_options& options_;
     std::map<std::string, held_stream> streams_;

@@ -42,7 +42,7 @@ public:
             db_ = co_await owner_.pool_.acquire(workload::write, deadline_);
         } catch (const postgres_fault& fault) {
             if (clock::now() >= deadline_) throw transaction_too_late();
-            throw error(fault.which(), fault.detail());
+            throw classify(fault);
         }
         owner_.open_.insert(this);
         loop().spawn(keep_deadline(shared_from_this()));
@@ -151,7 +151,7 @@ private:
         const bool is_late = clock::now() >= deadline_;
         if (db_->is_broken() || db_->is_overdue() || !db_->is_in_transaction())
             end(std::make_exception_ptr(
-                is_late ? transaction_too_late() : error(fault->which(), fault->detail())
+                is_late ? classify(transaction_too_late()) : classify(*fault)
             ));
         if (is_late) throw transaction_too_late();
         throw *fault;

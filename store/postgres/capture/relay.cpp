@@ -55,10 +55,11 @@ capture_relay::capture_relay(
     const restore_detector& restores,
     std::function<void()> on_published,
     store_observer& observer,
+    incident_list& incidents,
     const open_options& options
 )
     : loop_(loop), pool_(connections), restores_(restores), on_published_(std::move(on_published)),
-      observer_(observer), notifies_(options.postgres.notify),
+      observer_(observer), incidents_(incidents), notifies_(options.postgres.notify),
       is_read_only_(options.postgres.is_read_only),
       inspection_interval_(
           is_read_only_ ? relay_pause_max
@@ -107,12 +108,11 @@ boost::asio::awaitable<void> capture_relay::run() {
         pause = relay_pause_max;
         try {
             pause = co_await take_step();
-            failure_.reset();
-        } catch (const postgres_fault& fault) {
-            failure_.emplace(fault.which(), fault.detail());
-            log_fault(fault);
+            incidents_.job_succeeded({work_kind::capture_relay});
         } catch (const error& failure) {
-            failure_ = failure;
+            incidents_.job_failed({work_kind::capture_relay}, failure, {});
+            if (const auto* fault = dynamic_cast<const postgres_fault*>(&failure))
+                log_fault(*fault);
         }
     }
 }
@@ -283,7 +283,7 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
 }
 
 void capture_relay::log_fault(const postgres_fault& fault) {
-    // The watcher reports lost connections.
+    // The poller reports lost connections.
     if (!has_captures_ || fault.ends_connection() || fault.is_read_only() ||
         clock::now() < next_fault_log_)
         return;

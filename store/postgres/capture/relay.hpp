@@ -5,6 +5,7 @@
 // engine owns it. Runs on the engine's loop.
 
 #include "store/capture/status.hpp"
+#include "store/incident_list.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
@@ -12,7 +13,6 @@
 #include <chrono>
 #include <functional>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -36,6 +36,7 @@ public:
         const restore_detector& restores,
         std::function<void()> on_published,
         store_observer& observer,
+        incident_list& incidents,
         const open_options& options
     );
 
@@ -58,9 +59,6 @@ public:
     boost::asio::awaitable<std::string>
     find_delayed_stream(connection& db, std::string capture, deadline_t until) const;
 
-    /// Why the last step has failed, if it has.
-    [[nodiscard]] const std::optional<error>& failure() const noexcept { return failure_; }
-
 private:
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<std::chrono::milliseconds> take_step();
@@ -76,6 +74,7 @@ private:
     const restore_detector& restores_;
     const std::function<void()> on_published_;
     store_observer& observer_;
+    incident_list& incidents_;
     const bool notifies_;
     const bool is_read_only_;
     const std::chrono::milliseconds inspection_interval_;
@@ -84,7 +83,6 @@ private:
     deadline_t next_fault_log_{};
     std::map<std::string, std::string> cursors_; // For each capture, the last stream visited.
     std::map<std::string, deadline_t> empty_at_; // For each capture; see take_delayed().
-    std::optional<error> failure_;
     capture_generation generation_ = capture_generation::none;
     capture_list captures_;
     std::string stamp_; // Of captures_. Empty if the status must be read again.

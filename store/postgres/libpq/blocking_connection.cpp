@@ -1,6 +1,6 @@
 #include "store/postgres/libpq/blocking_connection.hpp"
 
-#include "store/common/trouble.hpp"
+#include "store/incident_list.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
@@ -88,12 +88,11 @@ blocking_connection::blocking_connection(
 // This avoids connection::open(), whose first statement would time out in a busy pooler's queue.
 void blocking_connection::connect_with_retries(deadline_t until, store_observer& observer) {
     constexpr auto report_interval = 5s;
-    trouble_report waiting(observer, "the database accepts connections now", report_interval);
+    incident_list incidents(observer);
     const auto warn = [&](const error& reason) {
         const auto left = std::chrono::ceil<std::chrono::seconds>(until - clock::now()).count();
-        waiting.raise(
-            reason, reason.detail() + "; trying again for " + std::to_string(left) + " s"
-        );
+        const auto message = reason.detail() + "; trying again for " + std::to_string(left) + " s";
+        incidents.job_failed({work_kind::startup}, reason, message);
     };
     raw_connection made;
     auto attempt_timeout = 3s; // The first attempt is short, so that a warning appears early.
@@ -105,7 +104,7 @@ void blocking_connection::connect_with_retries(deadline_t until, store_observer&
                 warn(refusal(errc::unavailable, "no response yet"));
             });
         } catch (const postgres_fault& fault) {
-            const error reason = refusal(errc::unavailable, fault.words());
+            const error reason = refusal(errc::unavailable, fault.database_message());
             if (clock::now() + pause >= until || !is_worth_reconnecting(fault, where_))
                 throw error(reason);
             warn(reason);
@@ -113,7 +112,7 @@ void blocking_connection::connect_with_retries(deadline_t until, store_observer&
             attempt_timeout = 10s;
         }
     }
-    waiting.clear();
+    incidents.job_succeeded({work_kind::startup}, "the database accepts connections now");
     raw_ = std::make_unique<connection>(loop_->get_executor(), std::move(made));
 }
 
@@ -184,7 +183,7 @@ error blocking_connection::refusal(errc code, const std::string& message) const 
 
 error blocking_connection::translate(const postgres_fault& fault) const {
     const std::string& state = fault.sqlstate();
-    const std::string& message = fault.words();
+    const std::string& message = fault.database_message();
     if (is_setup_) {
         // An object of the schema already exists, or a table has different columns.
         if (state == "42P06" || state == "42P07" || state == "42723" || state == "42703")

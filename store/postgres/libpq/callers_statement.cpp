@@ -145,7 +145,7 @@ error callers_fault(const postgres_fault& fault) {
             return state.starts_with(prefix);
         });
     if (is_of_the_storage) return error(fault.which(), fault.detail());
-    return error(errc::statement, fault.words());
+    return error(errc::statement, fault.database_message());
 }
 
 } // namespace streamld::store::postgres

@@ -66,8 +66,7 @@ asio::awaitable<std::unique_ptr<connection>> connection::open(
     const std::string encoding = opened->pipeline_->server_encoding();
     if (!encoding.empty() && encoding != "UTF8")
         throw postgres_fault(
-            errc::foreign,
-            "the database's encoding is not UTF8",
+            error(errc::foreign, "the database's encoding is not UTF8"),
             "0A000",
             "the database's encoding is " + encoding + ", not UTF8"
         );
@@ -119,7 +118,9 @@ asio::awaitable<std::vector<result>> connection::exchange(
     pipeline_->require_unbroken();
     if (std::chrono::steady_clock::now() >= deadline)
         throw postgres_fault(
-            errc::busy, "the deadline passed before the statement was sent", "57014", "not sent"
+            error(errc::busy, "the deadline passed before the statement was sent"),
+            "57014",
+            "not sent"
         );
     answers got;
     const bool is_commit = !queries.empty() && queries.back().sql() == "COMMIT";

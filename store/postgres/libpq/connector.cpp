@@ -73,11 +73,7 @@ std::string shown(const dsn::host& to) {
 }
 
 postgres_fault no_answer(const dsn::host& to) {
-    return {
-        errc::unavailable,
-        "the database cannot be reached",
-        {},
-        "no response in time from the server at " + shown(to)};
+    return {failure_cause::unreachable, {}, "no response in time from the server at " + shown(to)};
 }
 
 asio::awaitable<raw_connection> connect_to(
@@ -88,7 +84,8 @@ asio::awaitable<raw_connection> connect_to(
     stalled_logins* stalled
 ) {
     raw_connection made = start(where, to);
-    if (PQstatus(made.get()) == CONNECTION_BAD) throw fault_of_connecting(*made);
+    if (PQstatus(made.get()) == CONNECTION_BAD)
+        throw fault_of_connecting(PQerrorMessage(made.get()));
     socket_watch watch(loop);
     auto wanted = socket_watch::interest::write;
     // Over TCP, only a response shows that the server has started a process.
@@ -109,7 +106,7 @@ asio::awaitable<raw_connection> connect_to(
         case PGRES_POLLING_OK:
             co_return made;
         case PGRES_POLLING_FAILED:
-            throw fault_of_connecting(*made);
+            throw fault_of_connecting(PQerrorMessage(made.get()));
         case PGRES_POLLING_WRITING:
             wanted = socket_watch::interest::write;
             break;
@@ -180,7 +177,7 @@ asio::awaitable<raw_connection> connect(
             } catch (const postgres_fault& fault) {
                 note(fault);
                 // The other addresses lead to the same server.
-                if (fault.detail() == stalled_login().detail()) break;
+                if (fault.cause() == failure_cause::login_stalled) break;
             }
         }
     }

@@ -1,8 +1,7 @@
 #pragma once
-// What Postgres or the way to it says when something fails. An error of the store whose detail()
-// is fit for clients; `words` and `sqlstate` are for the log.
+// A failure of Postgres or of the connection to it. Its cause follows from the SQLSTATE.
 
-#include "store/errors.hpp"
+#include "store/common/failure_cause.hpp"
 
 #include <string>
 
@@ -11,30 +10,25 @@ struct pg_conn;
 
 namespace streamld::store::postgres {
 
-inline constexpr const char* close_after_advice =
-    "the store cannot save closeAfter in a retention rule until the owner of the schema runs "
-    "`streamld migrate STORE`";
-
-class postgres_fault : public error {
+class postgres_fault : public classified_error {
 public:
-    postgres_fault(errc code, const std::string& detail, std::string sqlstate, std::string words);
+    /// `message` is the first line of the server or of libpq. It never contains the password.
+    postgres_fault(failure_cause cause, std::string sqlstate, std::string message)
+        : classified_error(cause, std::move(message)), sqlstate_(std::move(sqlstate)) {}
+
+    /// The code and the detail of `base` replace those of the SQLSTATE's cause.
+    postgres_fault(error base, std::string sqlstate, std::string message);
 
     /// Five characters, empty where the server said nothing (the connection broke).
     [[nodiscard]] const std::string& sqlstate() const noexcept { return sqlstate_; }
 
-    /// The server's or libpq's first line, without a newline. Never contains the password.
-    [[nodiscard]] const std::string& words() const noexcept { return words_; }
-
     /// The DETAIL field of the server's error, or an empty string.
     [[nodiscard]] const std::string& server_detail() const noexcept { return server_detail_; }
-
-    /// All there is to say, for the log.
-    [[nodiscard]] std::string for_log() const { return detail() + ": " + words_; }
 
     /// The connection must not be used again: it broke, or the server has ended the session.
     [[nodiscard]] bool ends_connection() const noexcept;
 
-    [[nodiscard]] bool is_read_only() const noexcept { return sqlstate_ == "25006"; }
+    [[nodiscard]] bool is_read_only() const noexcept { return cause() == failure_cause::read_only; }
 
     /// The server works but objects to the statement, as a trigger or a constraint does.
     [[nodiscard]] bool is_rejection() const noexcept;
@@ -42,9 +36,6 @@ public:
     /// The statements may have taken effect: the connection broke, or no standby has confirmed what
     /// is committed here.
     [[nodiscard]] bool may_have_committed() const noexcept;
-
-    /// The server takes no more connections; those that there are work on.
-    [[nodiscard]] bool is_full_server() const noexcept { return sqlstate_ == "53300"; }
 
     /// A time limit or an administrator has canceled the statement.
     [[nodiscard]] bool is_timeout() const noexcept {
@@ -57,7 +48,6 @@ private:
     friend postgres_fault fault_of(const pg_result& failed);
 
     std::string sqlstate_;
-    std::string words_;
     std::string server_detail_;
 };
 
@@ -70,8 +60,8 @@ private:
 /// See stalled_logins.
 [[nodiscard]] postgres_fault stalled_login();
 
-/// By the closed list of what each SQLSTATE means. Unknown ones are `unavailable`.
-[[nodiscard]] postgres_fault fault_of(std::string sqlstate, std::string words);
+/// An unknown SQLSTATE has the cause `rejected`.
+[[nodiscard]] postgres_fault fault_of(std::string sqlstate, std::string message);
 
 [[nodiscard]] postgres_fault fault_of(const pg_result& failed);
 
@@ -80,7 +70,6 @@ private:
 
 /// The connection could not be made. With the SQLSTATE of a server that refused it, if the
 /// connection's messages are verbose.
-[[nodiscard]] postgres_fault fault_of_connecting(const pg_conn& failed);
-[[nodiscard]] postgres_fault fault_of_connecting(std::string words);
+[[nodiscard]] postgres_fault fault_of_connecting(const char* text);
 
 } // namespace streamld::store::postgres

@@ -89,7 +89,8 @@ void logins::note_failure(login& failed, const std::exception_ptr& cause) {
         (failed.deadline - failed.began >= significant_timeout && succeeded_at_ < failed.began);
     failed.starts_pause = is_significant && (!fault_ || now >= paused_until_);
     if (!failed.starts_pause) return;
-    const milliseconds longest = fault.is_full_server() ? full_server_pause_max : login_pause_max;
+    const milliseconds longest =
+        fault.cause() == failure_cause::connection_limit ? full_server_pause_max : login_pause_max;
     pause_ = std::clamp(pause_ * 2, login_pause_min, longest);
     paused_until_ = now + pause_;
     fault_ = fault;

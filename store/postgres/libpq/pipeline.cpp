@@ -23,7 +23,7 @@ constexpr const char* late_commit =
 
 /// COPY would wait for data that nobody has, and nothing but the end gets it out of that.
 postgres_fault no_copy() {
-    return {errc::unavailable, "the database refused the statement", {}, "COPY is not supported"};
+    return {failure_cause::rejected, {}, "COPY is not supported"};
 }
 
 std::vector<Oid> parameter_types(const query& statement) {
@@ -54,7 +54,7 @@ void pipeline::on_notice(void* self, const PGresult* notice) {
     const std::string_view word = severity == nullptr ? "" : severity;
     if (!own.farewell_ && (word == "FATAL" || word == "PANIC"))
         own.farewell_.emplace(fault_of(*notice));
-    if (word == "INFO") own.last_info_ = fault_of(*notice).words();
+    if (word == "INFO") own.last_info_ = fault_of(*notice).database_message();
     const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
     if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN")
         own.is_unconfirmed_ = true;
@@ -201,7 +201,7 @@ void pipeline::break_off(postgres_fault why) noexcept {
 }
 
 postgres_fault pipeline::lost(const std::string& words) {
-    return {errc::unavailable, "the database did not respond in time", {}, words};
+    return {failure_cause::timeout, {}, words};
 }
 
 void pipeline::require_unbroken() const {

@@ -25,7 +25,7 @@ constexpr milliseconds recheck_interval{100};
 // long.
 constexpr milliseconds silence_max{1500};
 
-/// The others must not wait for the watcher, because they are the watcher or coordinate with it.
+/// The others must not wait for the poller, because they are the poller or coordinate with it.
 bool needs_admission(workload kind) noexcept {
     return kind != workload::watch && kind < workload::probe;
 }
@@ -81,7 +81,7 @@ asio::awaitable<lease> pool::acquire(workload kind, deadline_t deadline) {
     lease granted = state_of(kind).queue->empty() ? try_grant(kind) : lease();
     if (!granted) granted = co_await wait_for_grant(kind, deadline);
     if (admit_ && needs_admission(kind)) {
-        // The admission can wait for the watcher, which must not wait for this connection in turn.
+        // The admission can wait for the poller, which must not wait for this connection in turn.
         set_working(granted.entry_, false);
         co_await admit_(kind, deadline, granted.entry_.is_new);
         granted.entry_.is_new = false;

@@ -71,8 +71,7 @@ bool needs_lookup(const dsn::host& named) {
 
 postgres_fault unresolved(const dsn::host& named, const std::string& why) {
     return {
-        errc::unavailable,
-        "the database cannot be reached",
+        failure_cause::unreachable,
         {},
         "the host name \"" + named.name + "\" could not be resolved: " + why};
 }

@@ -2,7 +2,7 @@
 
 #include "store/common/secret.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/common/trouble.hpp"
+#include "store/incident_list.hpp"
 #include "store/postgres/schema/migrate.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
@@ -56,7 +56,7 @@ constexpr const char* creation_advice = "; as the database owner, run: streamld 
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
 void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
-    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
+    incident_list incidents(observer);
     while (std::chrono::steady_clock::now() < until && read_format(db) != current_format &&
            db.ask("SELECT pg_is_in_recovery()").one<bool>()) {
         const error reason = db.refusal(
@@ -64,10 +64,10 @@ void await_promotion(blocking_connection& db, deadline_t until, store_observer& 
             "this standby has no streamld schema in the current format and has not been promoted "
             "yet"
         );
-        waiting.raise(reason, reason.detail());
+        incidents.job_failed({work_kind::startup}, reason, reason.detail());
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    waiting.clear();
+    incidents.job_succeeded({work_kind::startup}, "the start continues");
 }
 
 void require_privilege_to_create(blocking_connection& db) {
@@ -126,7 +126,7 @@ std::string read_or_create_secret(blocking_connection& db) {
 
 /// Waits until the current schema has arrived from the primary.
 void await_schema(blocking_connection& db, deadline_t until, store_observer& observer) {
-    trouble_report waiting(observer, "the start continues", std::chrono::seconds(5));
+    incident_list incidents(observer);
     while (read_format(db) != current_format) {
         const error reason = db.refusal(
             errc::unavailable,
@@ -134,10 +134,10 @@ void await_schema(blocking_connection& db, deadline_t until, store_observer& obs
             "it; start a gateway on the primary first"
         );
         if (std::chrono::steady_clock::now() >= until) throw reason;
-        waiting.raise(reason);
+        incidents.job_failed({work_kind::startup}, reason, reason.detail());
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    waiting.clear();
+    incidents.job_succeeded({work_kind::startup}, "the start continues");
 }
 
 } // namespace

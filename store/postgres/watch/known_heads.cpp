@@ -43,20 +43,4 @@ void known_heads::age() {
     older_ = std::exchange(recent_, {});
 }
 
-void known_heads::clear() noexcept {
-    recent_.clear();
-    older_.clear();
-}
-
-std::vector<known_heads::entry> known_heads::list(std::size_t entries_max) const {
-    std::vector<entry> all;
-    for (const stream_map* map : {&recent_, &older_}) {
-        for (const auto& [stream, found] : *map) {
-            if (all.size() == entries_max) return all;
-            if (map == &recent_ || !recent_.contains(stream)) all.push_back({stream, found.head});
-        }
-    }
-    return all;
-}
-
 } // namespace streamld::store::postgres

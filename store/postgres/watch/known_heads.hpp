@@ -9,7 +9,6 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
 namespace streamld::store::postgres {
 
@@ -27,18 +26,6 @@ public:
 
     /// Forgets the streams that were not heard of since the last call.
     void age();
-
-    void clear() noexcept;
-
-    [[nodiscard]] bool empty() const noexcept { return recent_.empty() && older_.empty(); }
-
-    struct entry {
-        std::string stream;
-        offset_t head = 0;
-    };
-
-    /// At most so many, the latest first.
-    [[nodiscard]] std::vector<entry> list(std::size_t entries_max) const;
 
 private:
     struct known {

@@ -62,7 +62,7 @@ boost::asio::awaitable<void> notification_relay::run() {
             const bool has_relayed = co_await relay_if_contended();
             pause = has_relayed ? check_pause_min : std::min(2 * pause, check_pause_max);
         } catch (const error&) {
-            pause = failed_check_pause; // Publishers keep notifying. The watcher reports outages.
+            pause = failed_check_pause; // Publishers keep notifying. The poller reports outages.
         }
         notifications_ = 0;
         if (!is_closing_) co_await closing_.wait(clock::now() + pause);

@@ -3,7 +3,7 @@
 // server-wide lock until its commit is durable, so such commits cannot share a disk sync. If
 // several sessions wait for that lock, one gateway takes an advisory lock for a second.
 // streamld.publish() then omits its notification, and that gateway polls rapidly and notifies the
-// others itself. The watcher owns the relay, which runs on the engine's loop.
+// others itself. The poller owns the relay, which runs on the engine's loop.
 
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"

@@ -161,7 +161,7 @@ awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_
         if (is_transient) throw;
         if (!std::exchange(has_warned_, true))
             observer_.warning(
-                "cannot read the server's timeline (" + fault.words() +
+                "cannot read the server's timeline (" + fault.database_message() +
                 "), so a failover or point-in-time recovery is not detected if no gateway is "
                 "running at the time. Grant EXECUTE on pg_control_system(), "
                 "pg_current_wal_lsn() and pg_walfile_name(pg_lsn), or run `streamld restore` "

@@ -1,6 +1,6 @@
 #pragma once
 // Tracks how far the server of a read-only engine has replayed its primary's commits, and logs when
-// it falls behind. It needs no connection to the primary. The engine owns it, and the watcher
+// it falls behind. It needs no connection to the primary. The engine owns it, and the poller
 // calls it on the engine's loop; figures() can be called from any thread.
 
 #include "store/engine.hpp"

@@ -44,13 +44,12 @@ int checkpoint_interval(const database_settings& settings) noexcept {
 checkpointer::checkpointer(
     const database_settings& settings,
     std::size_t wal_bytes_max,
-    store_observer& observer,
+    incident_list& incidents,
     held_files& files,
     space_reserve& space
 )
     : settings_(settings), log_path_(settings.path + "-wal"), wal_bytes_max_(wal_bytes_max),
-      files_(files), space_(space), observer_(observer),
-      trouble_(observer, "checkpoints succeed again") {
+      files_(files), space_(space), incidents_(incidents) {
     look_after_space(); // The disk may be full already.
     thread_ = std::thread([this] { serve(); });
 }
@@ -109,11 +108,11 @@ void checkpointer::serve() {
             files_.sync_checkpoint(false); // So that the next publish need not do it.
             look_after_space();
             check_statistics();
-            trouble_.clear();
+            incidents_.job_succeeded({work_kind::checkpoint}, "checkpoints succeed again");
         } catch (const error& fault) {
             db_.reset();
             if (is_closed) return;
-            trouble_.raise(fault);
+            incidents_.job_failed({work_kind::checkpoint}, fault, fault.detail());
             wait(tick);
         }
     }
@@ -129,7 +128,8 @@ void checkpointer::look_after_log(bool is_idle) {
     log.settled_size = settled_size_;
     log.is_idle = is_idle;
     // On a full disk, even a small log must be copied before publishing can resume.
-    if (next_checkpoint(log, limits) == checkpoint_kind::none && !space_.is_missing()) return;
+    if (next_checkpoint(log, limits) == checkpoint_kind::none && !space_.is_missing())
+        return incidents_.job_succeeded({work_kind::wal_reset});
 
     const auto started_at = clock::now();
     const progress passed = checkpoint(checkpoint_kind::passive);
@@ -155,17 +155,19 @@ void checkpointer::look_after_log(bool is_idle) {
 void checkpointer::warn_about_long_read(const progress& passive, clock::time_point started_at) {
     const log_pages log = pages_in_log(*db_);
     const bool has_restarted = log.salt != sampled_log_.salt;
-    if (has_restarted) has_warned_ = false;
+    if (has_restarted) incidents_.job_succeeded({work_kind::wal_reset});
     if (has_restarted || log.copied >= sampled_log_.used) {
         sampled_log_ = log;
         sampled_at_ = clock::now();
     }
     const bool has_long_read = started_at - sampled_at_ >= long_read_duration;
-    if (has_long_read && passive.log_bytes > wal_bytes_max_ && !std::exchange(has_warned_, true))
-        observer_.warning(
+    if (has_long_read && passive.log_bytes > wal_bytes_max_)
+        incidents_.job_failed(
+            {work_kind::wal_reset},
+            classified_error(failure_cause::long_read),
             "the write-ahead log has grown to " + std::to_string(passive.log_bytes >> 20) +
-            " MiB because another program has a read transaction open on " + settings_.path +
-            "; end that transaction, or the log will keep growing"
+                " MiB because another program has a read transaction open on " + settings_.path +
+                "; end that transaction, or the log will keep growing"
         );
 }
 

@@ -5,7 +5,7 @@
 // readers no longer need the log; so it ends). None begins on a log that is already copied.
 // The same thread removes planner statistics of the store's tables (see statistics.hpp).
 
-#include "store/common/trouble.hpp"
+#include "store/incident_list.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/file/next_checkpoint.hpp"
 #include "store/sqlite/file/space_reserve.hpp"
@@ -22,7 +22,7 @@ public:
     checkpointer(
         const database_settings& settings,
         std::size_t wal_bytes_max,
-        store_observer& observer,
+        incident_list& incidents,
         held_files& files,
         space_reserve& space
     );
@@ -58,8 +58,7 @@ private:
     const std::uint64_t wal_bytes_max_;
     held_files& files_;
     space_reserve& space_;
-    store_observer& observer_;
-    trouble_report trouble_;
+    incident_list& incidents_;
     std::unique_ptr<connection> db_;
     std::uint64_t page_bytes_ = 4096;
     std::uint64_t settled_size_ = 0;        // The log's size when there was nothing left to do.
@@ -69,7 +68,6 @@ private:
     log_pages sampled_log_; // Replaced as soon as all of its pages have been copied.
     std::chrono::steady_clock::time_point sampled_at_;
     bool is_log_blocked_ = false; // A reader has prevented the last checkpoint from finishing.
-    bool has_warned_ = false;     // Since the log last restarted.
 
     std::mutex mutex_;
     std::condition_variable changed_;

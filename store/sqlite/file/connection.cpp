@@ -13,23 +13,6 @@ namespace streamld::store::sqlite {
 
 namespace {
 
-std::string detail_of(errc code) {
-    switch (code) {
-    case errc::busy:
-        return "another program holds the write lock";
-    case errc::full:
-        return "no space is left on the disk for the store";
-    case errc::corrupt:
-        return "the database file is damaged";
-    case errc::foreign:
-        return "the database file was replaced";
-    case errc::too_large:
-        return "the value is larger than the store can hold";
-    default:
-        return "the database file cannot be read or written at the moment";
-    }
-}
-
 std::string escaped_for_uri(const std::string& path) {
     std::string escaped;
     for (const char c : path) {
@@ -48,30 +31,30 @@ std::string escaped_for_uri(const std::string& path) {
 
 } // namespace
 
-errc meaning_of(int result) noexcept {
+failure_cause cause_of(int result) noexcept {
     switch (result) {
     case SQLITE_READONLY_DBMOVED:
-        return errc::foreign;
+        return failure_cause::file_replaced;
     case SQLITE_IOERR_SHMSIZE:
-        return errc::full; // The shared-memory file could not grow.
+        return failure_cause::file_full; // The shared-memory file could not grow.
     case SQLITE_IOERR_CORRUPTFS:
-        return errc::corrupt;
+        return failure_cause::file_damaged;
     default:
         break;
     }
     switch (result & 0xFF) {
     case SQLITE_FULL:
-        return errc::full;
+        return failure_cause::file_full;
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-        return errc::corrupt;
+        return failure_cause::file_damaged;
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-        return errc::busy;
+        return failure_cause::file_locked;
     case SQLITE_TOOBIG:
-        return errc::too_large;
+        return failure_cause::value_too_large;
     default:
-        return errc::unavailable;
+        return failure_cause::file_inaccessible;
     }
 }
 
@@ -187,7 +170,7 @@ void connection::open(const std::string& path, int flags, const char* vfs) {
     const int result = sqlite3_open_v2(path.c_str(), &raw_, flags, vfs);
     if (result != SQLITE_OK) {
         sqlite3_close_v2(raw_);
-        throw storage_fault(meaning_of(result), detail_of(meaning_of(result)));
+        throw storage_fault(cause_of(result));
     }
     // Beside a partial index SQLite looks at bound values to plan, and so plans a statement anew
     // for each. No query here needs that, and it costs more than most of them.
@@ -256,8 +239,7 @@ bool connection::roll_back() noexcept {
 }
 
 void connection::fail(int result) const {
-    const errc code = meaning_of(result);
-    throw storage_fault(code, detail_of(code));
+    throw storage_fault(cause_of(result));
 }
 
 } // namespace streamld::store::sqlite

@@ -3,7 +3,7 @@
 // connection belongs to one thread at a time. Nothing here opens, maps or locks a file but SQLite
 // itself.
 
-#include "store/errors.hpp"
+#include "store/common/failure_cause.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -22,13 +22,16 @@ struct sqlite3_stmt;
 
 namespace streamld::store::sqlite {
 
-/// What SQLite's result code means to the store's callers.
-[[nodiscard]] errc meaning_of(int result) noexcept;
+/// The cause that corresponds to one of SQLite's result codes.
+[[nodiscard]] failure_cause cause_of(int result) noexcept;
 
 /// SQLite itself failed, as opposed to a check of ours: whatever transaction was open is over.
-class storage_fault : public error {
+class storage_fault : public classified_error {
 public:
-    using error::error;
+    explicit storage_fault(failure_cause cause) : classified_error(cause) {}
+
+    storage_fault(errc code, const std::string& detail)
+        : classified_error(classify(error(code, detail))) {}
 };
 
 class connection;

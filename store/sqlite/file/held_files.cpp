@@ -98,7 +98,7 @@ void held_files::give_up() {
     // A database that was moved has left its log behind. The log is not emptied: a move to another
     // file system has copied the database as it was.
     if (!is_log_saved_) is_log_saved_ = save_log();
-    if (is_database_lost_) throw error(errc::foreign, "the database file was replaced");
+    if (is_database_lost_) throw classified_error(failure_cause::file_replaced);
     throw error(
         errc::foreign,
         is_log_saved_ ? "the store's write-ahead log file was removed or replaced; its events were "
@@ -141,10 +141,7 @@ void held_files::make_durable(std::int64_t change) {
 #else
     const int result = ::fsync(log_descriptor_);
 #endif
-    if (result != 0)
-        throw storage_fault(
-            errc::unavailable, "the database file cannot be read or written at the moment"
-        );
+    if (result != 0) throw storage_fault(failure_cause::file_inaccessible);
     sync_checkpoint(true);
     note_durable(change);
 }

@@ -34,8 +34,8 @@ std::filesystem::space_info disk_of(const std::string& path) noexcept {
 
 #ifdef __linux__
 
-space_reserve::space_reserve(const std::string& path, store_observer& observer)
-    : observer_(observer), path_(path) {
+space_reserve::space_reserve(const std::string& path, incident_list& incidents)
+    : incidents_(incidents), path_(path) {
     descriptor_ = ::open(folder_of_file(path).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     if (descriptor_ < 0) return;
     const auto disk = disk_of(path);
@@ -60,8 +60,8 @@ void space_reserve::give() noexcept {
 
 #else
 
-space_reserve::space_reserve(const std::string& path, store_observer& observer)
-    : observer_(observer), path_(path) {}
+space_reserve::space_reserve(const std::string& path, incident_list& incidents)
+    : incidents_(incidents), path_(path) {}
 
 space_reserve::~space_reserve() = default;
 
@@ -134,12 +134,15 @@ void space_reserve::update(connection& db) {
 void space_reserve::tell(bool is_spent) {
     if (is_spent_.exchange(is_spent) == is_spent) return;
     if (is_spent) {
-        observer_.trouble(
-            make_error_code(errc::full),
+        incidents_.job_failed(
+            {work_kind::disk_space},
+            error(errc::full),
             "the disk is full, so publishes are refused; free disk space or trim streams"
         );
     } else {
-        observer_.trouble({}, "disk space is available again; publishing has resumed");
+        incidents_.job_succeeded(
+            {work_kind::disk_space}, "disk space is available again; publishing has resumed"
+        );
     }
 }
 

@@ -4,7 +4,7 @@
 // pages make up for it, so they never use the space that a trim needs. The size depends only on the
 // disk's capacity, so a restart does not change it. Any thread.
 
-#include "store/engine.hpp"
+#include "store/incident_list.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -18,7 +18,7 @@ class connection;
 class space_reserve {
 public:
     /// Beside the database at `path`. Holds nothing where the system has no such files.
-    space_reserve(const std::string& path, store_observer& observer);
+    space_reserve(const std::string& path, incident_list& incidents);
     space_reserve(const space_reserve&) = delete;
     space_reserve& operator=(const space_reserve&) = delete;
     ~space_reserve();
@@ -49,7 +49,7 @@ private:
     void give() noexcept;
     void tell(bool is_spent);
 
-    store_observer& observer_;
+    incident_list& incidents_;
     const std::string path_;
     std::atomic<bool> is_spent_{false};
     int log_step_ = 0; // Belongs to the writer.

@@ -5,11 +5,13 @@
 //
 // The database's bad days, directly and through PgBouncer, while clients keep sending requests. Each incident needs real
 // time, because it must outlast the limits that Postgres enforces. The test runs alone, because an overloaded machine is an
-// incident too.
+// incident too. The servers speak Russian, because the gateway must not depend on the text of their messages.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { startGateway } from "../../support/gateway.mjs";
@@ -17,6 +19,7 @@ import { at, call, publish } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { PostgresServer, SqlSession, withParts } from "../../support/postgres.mjs";
 import { CutProxy } from "../../support/proxy.mjs";
+import { runOk } from "../../support/run.mjs";
 import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
 import { needsCommand, needsMount } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
@@ -129,11 +132,28 @@ const incidents = {
   },
 };
 
+/** Servers that start afterwards can use the locale. */
+async function installLocale(t) {
+  const folder = mkdtempSync(join(tmpdir(), "streamld-locale-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  chmodSync(folder, 0o755);
+  await runOk("localedef", "-i", "ru_RU", "-f", "UTF-8", join(folder, "ru_RU.UTF-8"));
+  process.env.LOCPATH = `${folder}:/usr/lib/locale`;
+}
+
+/** The server has started in English, which the tests' own tools read. */
+async function switchLanguage(session) {
+  await session.run(`COPY (SELECT $$lc_messages = 'ru_RU.UTF-8'$$) TO PROGRAM 'cat >> postgresql.conf'`);
+  await session.run("SELECT pg_reload_conf()");
+  await until(() => session.run("SELECT 1 / 0").catch(({ message }) => /деление на ноль/.test(message)), "a Russian message");
+}
+
 async function createScene(t, incident, isPooled) {
   const server = await PostgresServer.create(t, { fsync: false, ...incident.server });
   const application = await SqlSession.open(server.url(), { application_name: "billing" });
   const observer = await SqlSession.open(server.url());
   t.after(() => Promise.all([application.close(), observer.close()]));
+  await switchLanguage(application);
   const database = isPooled ? await startPgBouncer(t, server.url(), 60) : server.url();
   const target = { port: Number(new URL(database).port) };
   const network = incident.hasNetwork ? await CutProxy.open(t, target) : target;
@@ -230,6 +250,7 @@ async function survives(t, incident, scene) {
 const options = { concurrency: true, skip: needsCommand(pgbouncer, "--version") };
 
 test("a gateway stays within its limits, reports the problem and recovers", options, async (t) => {
+  await installLocale(t);
   // Creating a server blocks this process, so no incident begins before the last one exists.
   const rows = [];
   for (const [name, incident] of Object.entries(incidents))

@@ -12,6 +12,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { startGateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";
 import { SqliteSession } from "../../support/process.mjs";
+import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
 import { until } from "../../support/wait.mjs";
 
 const mebibyte = 2 ** 20;
@@ -43,8 +44,12 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
       await publishMebibytes(gateway, 66);
       await until(() => warnings(gateway).length >= episode, "the warning");
       await publishMebibytes(gateway, 20); // This causes more checkpoints.
+      const { severity, description, remedy } = await listedProblem(gateway, "wal-not-shrinking");
+      assert.deepEqual([severity, description], ["warning", "the write-ahead log cannot shrink: another program keeps a read transaction open"]);
+      assert.match(remedy, /fuser/);
       await session.run("COMMIT;");
       await logShrinks(gateway);
+      await untilHealthy(gateway);
 
       assert.equal(warnings(gateway).length, episode);
     }
@@ -58,7 +63,7 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
     await publishMebibytes(gateway, 20);
     await outlastWarningDelay();
 
-    assert.deepEqual(warnings(gateway), []);
+    assert.deepEqual([warnings(gateway), await problemsOf(gateway)], [[], []]);
   });
 
   test("does not appear if write transactions keep the log large", async (t) => {
@@ -70,6 +75,6 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
     await session.run("COMMIT;");
     await logShrinks(gateway);
 
-    assert.deepEqual(warnings(gateway), []);
+    assert.deepEqual([warnings(gateway), await problemsOf(gateway)], [[], []]);
   });
 });

@@ -18,7 +18,7 @@ namespace streamld::simulation {
 /// What the shards share.
 struct shard_links {
     store::engine& engine;
-    fanout all_shards{[](boost::system::error_code, std::string_view) {}};
+    fanout all_shards;
     journal_follower journal{engine, all_shards};
     waiting_publishes waiting;
     std::atomic<bool> is_draining{false};

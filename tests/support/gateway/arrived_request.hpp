@@ -44,8 +44,6 @@ public:
     arrived_request& operator=(const arrived_request&) = delete;
 
 private:
-    static void ignore_trouble(boost::system::error_code, std::string_view) {}
-
     boost::asio::awaitable<void> read_head() {
         const auto state = co_await dynamic_cast<net::http_connection&>(*connection_).read_head();
         BOOST_REQUIRE((state == net::head_state::ready));
@@ -53,7 +51,7 @@ private:
 
     shard_loop shard_;
     scripted_engine engine_{shard_.shard_turn};
-    fanout group_{&ignore_trouble};
+    fanout group_;
     auth::authenticator who_;
     net::connection_limits connection_limits_;
     net::connection_context context_{

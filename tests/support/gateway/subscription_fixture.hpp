@@ -85,12 +85,10 @@ struct reading {
     std::string epoch; // That the opening found.
 };
 
-inline void ignore_trouble(boost::system::error_code, std::string_view) {}
-
 struct subscription_fixture {
     shard_loop shard;
     scripted_engine engine{shard.shard_turn};
-    fanout group{&ignore_trouble};
+    fanout group;
     class hub hub;
     std::deque<reading> readers;
 

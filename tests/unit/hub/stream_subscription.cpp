@@ -392,7 +392,7 @@ BOOST_AUTO_TEST_CASE(stopped_while_a_page_is_read_it_gives_nothing_more) {
 BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
     streamld::hub_limits limits;
     limits.tail_bytes_max = 20'000;
-    streamld::fanout other_group{&streamld::tests::ignore_trouble};
+    streamld::fanout other_group;
     streamld::hub tight{engine, other_group, shard.shard_turn, shard.counters, limits};
     {
         opening found;

@@ -54,4 +54,13 @@ BOOST_AUTO_TEST_CASE(connection_ends_with_its_server_or_its_role) {
         BOOST_TEST(!ends(sqlstate), sqlstate);
 }
 
+BOOST_AUTO_TEST_CASE(a_refused_login_has_its_cause_in_any_language) {
+    const auto fault = streamld::store::postgres::fault_of_connecting(
+        "connection to server at \"::1\", port 5432 failed: ВАЖНО:  53300: слишком много клиентов"
+    );
+
+    BOOST_TEST((fault.cause() == streamld::store::failure_cause::connection_limit));
+    BOOST_TEST(fault.detail() == "the database has reached its connection limit");
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -56,17 +56,13 @@ BOOST_AUTO_TEST_CASE(each_life_of_a_name_has_its_end_and_its_deletion) {
 
 BOOST_AUTO_TEST_CASE(heads_are_kept_for_one_look_more) {
     known_heads heads;
-    heads.add("old", 3);
+    BOOST_TEST(heads.add_deletion("s", 3, 1));
     heads.age();
-    heads.add("new", 5);
-    heads.add("old", 4);
-
-    BOOST_TEST(heads.list(10).size() == 2U);
-    BOOST_TEST(heads.list(1).size() == 1U);
+    BOOST_TEST(!heads.add_deletion("s", 3, 1));
     heads.age();
     heads.age();
 
-    BOOST_TEST(heads.empty());
+    BOOST_TEST(heads.add_deletion("s", 3, 1));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

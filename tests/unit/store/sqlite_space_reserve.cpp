@@ -16,7 +16,8 @@ using streamld::tests::temp_dir;
 BOOST_AUTO_TEST_SUITE(store_sqlite_space_reserve)
 
 BOOST_AUTO_TEST_CASE(a_path_without_a_folder_is_beside_the_working_directory) {
-    silent_observer nobody;
+    silent_observer observer;
+    streamld::store::incident_list nobody(observer);
     const temp_dir directory;
     std::ofstream(directory.file("streamld.db")) << "it exists";
     const auto before = std::filesystem::current_path();

@@ -95,7 +95,7 @@ struct test_shard {
 /// Two shards. A page has four events, and the follower reads two pages of a backlog.
 struct two_shards {
     journal_engine engine;
-    fanout group{[](boost::system::error_code, std::string_view) {}};
+    fanout group;
     journal_follower follower{engine, group};
     test_shard first{engine, group, follower};
     test_shard second{engine, group, follower};
