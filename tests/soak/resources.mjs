@@ -18,6 +18,12 @@ export async function takeSample({ steady, postgres }) {
     assert.ok(metrics.types.has(name), `the metric ${name}`);
     return sum(metrics, name);
   };
+  const isFromJob = ({ name, labels }) => name === "streamld_problems" && /^(listener-|poll-|wal-)/.test(labels.type);
+  assert.deepEqual(
+    metrics.samples.filter((sample) => isFromJob(sample) && sample.value > 0),
+    [],
+    "no problem of a background job",
+  );
   const walBytes = postgres ? Number(await postgres.value("SELECT sum(size) FROM pg_ls_waldir()")) : read("streamld_store_log_bytes");
   // streamld_connections also counts each HTTP/2 stream after the first of its connection, which has no descriptor.
   const sockets = read("streamld_connections") - Math.max(0, read("streamld_http2_streams") - read("streamld_http2_connections"));

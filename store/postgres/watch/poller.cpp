@@ -53,9 +53,6 @@ awaitable<void> poller::run() {
         try {
             co_await poll(is_regular);
             relay_.note_poll();
-            engine_.incidents.job_succeeded(
-                {work_kind::poll}, "polling for new events works again"
-            );
         } catch (const error& failure) {
             if (is_closing_) co_return;
             const std::string message =
@@ -109,6 +106,8 @@ awaitable<void> poller::poll(bool is_regular) {
         if (standby_snapshot) newest_.snapshot = *standby_snapshot;
         polled_ = newest_;
         changes_.report_unknown_changes();
+        // Only a poll that reads changes proves the recovery.
+        if (engine_.incidents.failure_of(work_kind::poll)) request_poll();
         co_return;
     }
     newest_ = co_await read_changes(*db, polled_, until);
@@ -126,6 +125,7 @@ awaitable<poller::position> poller::read_changes(connection& db, position since,
         LEFT JOIN streamld.changed_streams($1::pg_snapshot, $2, $3) AS c ON true)";
     query changes(sql, since.snapshot, since.journal_head, changed_max + 1);
     const result rows = co_await ask(db, std::move(changes.allow_prepare()), until);
+    engine_.incidents.job_succeeded({work_kind::poll}, "polling for new events works again");
     const auto first = rows.one<change_row>();
     position reached{std::string(first.snapshot), first.journal_head};
     if (rows.rows() > changed_max) {
