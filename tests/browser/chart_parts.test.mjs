@@ -197,6 +197,14 @@ test("a count has zeros for the whole period of an older stream, also without an
   assert.deepEqual(countsOf([0], "trimmed"), []);
 });
 
+test("a count without events has a bounded number of steps", () => {
+  const table = new Table({ fields: [], by: [], time: "stored", steps: Infinity }, { stepMs: 1000, series: [] });
+
+  const [{ lines }] = sceneOf(table, { now: 1000 * start, since: 1000 * (start - 30 * day), until: 1000 * start }).figures;
+
+  assert.ok(lines[0].line.buckets.length <= 50_000);
+});
+
 test("values are rounded, but keep four significant digits and the differences within a plot", () => {
   for (const [value, spread, unit, decimals, text] of [
     [153.718708811284, 100, undefined, undefined, "153.72"],

@@ -58,7 +58,7 @@ describe("the chart element", () => {
   });
 
   test("removes the zeros of the time in which its connection was silently dead", async (t) => {
-    const { gateway, proxy, page } = await start(t, 'count step="1s" since="-1h"', (target) => fill(target, "s", 600), { timezoneId: "UTC" });
+    const { gateway, proxy, page } = await start(t, 'count step="1s" since="-2m"', (target) => fill(target, "s", 600), { timezoneId: "UTC" });
     await fill(gateway, "s", 1);
     await shows(page, ".streamld-count", "601 samples");
 
@@ -70,6 +70,7 @@ describe("the chart element", () => {
     }, "the chart notices the loss");
 
     assert.ok((await endOfPeriod(page)) <= lostAt);
+    await shows(page, ".streamld-count", "601 samples");
   });
 
   test("labels days as UTC, and puts them on the axis in UTC", async (t) => {

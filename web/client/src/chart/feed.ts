@@ -59,6 +59,8 @@ export class Feed {
   #failures = 0;
   #received = 0;
   #loadedAt = 0;
+  /** The start of the period cannot move back over the buckets that have been dropped. */
+  #droppedBefore = -Infinity;
   /** How far ahead of the present a payload time can be without being a mistake. */
   #leadMs = Infinity;
 
@@ -78,7 +80,11 @@ export class Feed {
     const now = this.clock.knownUntil;
     const { until } = this.settings;
     const since = resolveTime(this.choices?.since, until ? this.#loadedAt : now) ?? -Infinity;
-    return { now, since, until: resolveTime(until, this.#loadedAt) ?? Infinity };
+    return {
+      now,
+      since: Math.max(since, this.#droppedBefore),
+      until: resolveTime(until, this.#loadedAt) ?? Infinity,
+    };
   }
 
   close(): void {
@@ -93,7 +99,8 @@ export class Feed {
       this.#start(0);
       this.#setState("loading");
     }
-    this.table?.dropBefore(this.period.since);
+    this.#droppedBefore = this.period.since;
+    this.table?.dropBefore(this.#droppedBefore);
   }
 
   #start(delayMs: number): void {
@@ -142,6 +149,7 @@ export class Feed {
     signal.throwIfAborted();
     this.#loadedAt = response.nowMs;
     this.clock.set(response.nowMs);
+    this.#droppedBefore = -Infinity;
     this.choices = choices;
     this.guesses = describeGuesses(this.settings, choices);
     this.advice = advise(this.settings, sample, choices);

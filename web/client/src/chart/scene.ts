@@ -105,7 +105,7 @@ function fitTotals(table: Table, period: Period): Range {
   const [first, last] = table.extent;
   const extent: Range = [table.covers(period) ? period.since : first, last];
   const [from, to] = rangeOf(extent, period, table.query.time === "stored");
-  table.fit(from, to, Math.min(table.query.steps, bucketsMax / table.groups.size));
+  table.fit(from, to, Math.min(table.query.steps, bucketsMax / (table.groups.size || 1)));
   return [Math.floor(from / table.stepMs) * table.stepMs, to];
 }
 
