@@ -33,12 +33,13 @@ bool is_expected(const incident& open) noexcept {
 
 } // namespace
 
-/// Returns null if there are too many incidents of this kind.
+/// Returns null if there are too many incidents of this kind to check.
 incident* incident_list::open(const work_item& work, deadline_t now) {
     const auto known = std::ranges::find(incidents_, work, &incident::work);
     if (known != incidents_.end()) return &*known;
     const auto is_same_kind = [&](const incident& other) { return other.work.kind == work.kind; };
-    if (std::ranges::count_if(incidents_, is_same_kind) == incidents_per_kind_max) return nullptr;
+    const bool is_full = std::ranges::count_if(incidents_, is_same_kind) >= incidents_per_kind_max;
+    if (is_full && !is_job(work.kind)) return nullptr;
     return &incidents_.emplace_back(incident{.work = work, .began_at = now});
 }
 
@@ -80,7 +81,6 @@ void incident_list::job_failed(
 ) noexcept {
     std::unique_lock lock(mutex_);
     incident* const found = open(job, now);
-    if (found == nullptr) return;
     if (is_expected(*found)) found->began_at = now;
     found->failed_at = now;
     const auto previous = std::exchange(found->cause.failure, classify(failure));

@@ -251,7 +251,7 @@ status_problems known_problems(shared_services& shared, const access& rights) {
 
 std::string problem_metrics(shared_services& shared) {
     std::map<std::pair<std::string_view, status_severity>, std::uint64_t> counts;
-    for (const auto& type : problem_types)
+    for (const auto& type : problem_table::rows)
         if (type.first != "store-slow" && type.first != "consumer-lost-events") counts[type] = 0;
     for (const status_problem& problem : known_problems(shared, access()))
         ++counts[{problem.type.name, problem.type.severity}];

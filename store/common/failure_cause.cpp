@@ -46,7 +46,7 @@ constexpr cause_description descriptions[] = {
     {out_of_resources, down, "the database has insufficient resources", check_database},
     {storage_error, down, "the database reported a storage error", check_database},
     {canceled, down, "the statement was canceled by a database timeout or by an administrator",
-     check_database},
+     check_load},
     {idle_timeout, down, "the transaction was idle for too long", check_database},
     {transaction_timeout, down, "the transaction exceeded the database's time limit", check_load},
     {lock_timeout, errc::busy, "a lock could not be acquired in time", check_load},

@@ -83,9 +83,6 @@ void watcher::serve() {
                 look_for_a_while();
             }
             check_periodically();
-            incidents_.job_succeeded(
-                {work_kind::file_watch}, "the store can be watched for changes again"
-            );
         } catch (const error& fault) {
             db_.reset();
             has_missed_ = true;
@@ -189,6 +186,9 @@ void watcher::report(std::vector<change> changes) {
         has_missed_ = false;
         board_.raise_reported(newest);
         observer_.look_at_all();
+        incidents_.job_succeeded(
+            {work_kind::file_watch}, "the store can be watched for changes again"
+        );
         return;
     }
     if (!grown.empty()) files_.make_durable(newest);

@@ -77,7 +77,7 @@ awaitable<void> listener::listen() {
     db_ = co_await connection::open(engine_.loop.executor(), address_, until, &stalled_);
     co_await ask(*db_, query("LISTEN streamld"), until);
     is_connected_.store(true);
-    engine_.observer.look_at_all(); // Only later commits cause a notification.
+    engine_.observer.look_at_all(); // Earlier commits have caused no notification here.
     while (!is_closing_) {
         const auto sent_at = clock::now();
         awaited_nonce_ = nonce_prefix_ + std::to_string(++pings_);
@@ -99,6 +99,7 @@ awaitable<void> listener::receive_until(deadline_t until) {
             changes_.report_heads(std::move(received.streams));
         } else if (received.nonce == awaited_nonce_) {
             awaited_nonce_.clear();
+            has_received_ping_ = true;
             if (!is_receiving_.exchange(true))
                 engine_.peers.notify_until(clock::now() + peer_timeout);
             engine_.incidents.job_succeeded(
@@ -128,7 +129,7 @@ awaitable<void> listener::send_ping(std::string nonce) {
 void listener::report_missing_ping() {
     // If earlier pings have arrived, the connection may have been lost silently.
     if (is_receiving_.exchange(false)) throw classified_error(failure_cause::notifications_lost);
-    const bool may_be_pooled = engine_.options.postgres.listen_url.empty();
+    const bool may_be_pooled = !has_received_ping_ && engine_.options.postgres.listen_url.empty();
     engine_.incidents.job_failed(
         {work_kind::listen},
         classified_error(

@@ -44,6 +44,7 @@ private:
     std::uint64_t pings_ = 0;
     std::string awaited_nonce_; // Empty once the newest ping has arrived.
     signal closing_{engine_.loop.executor()};
+    bool has_received_ping_ = false; // On any connection.
     bool is_closing_ = false;
     std::atomic<bool> is_connected_{false};
     std::atomic<bool> is_receiving_{false}; // The last ping has arrived.

@@ -117,6 +117,8 @@ awaitable<void> poller::poll(bool is_regular) {
     if (is_replica && has_advanced) engine_.observer.journal_advanced();
 }
 
+/// changed_streams() of sql/functions/journal.sql returns the commits that the snapshot did not
+/// see.
 awaitable<poller::position> poller::read_changes(connection& db, position since, deadline_t until) {
     constexpr const char* sql = R"(
         SELECT (SELECT pg_current_snapshot()::text), (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1),

@@ -1,8 +1,11 @@
 #pragma once
 // Decides which streams the observer must read. Another program's commit gets here in two ways:
 //
-// - The listener receives its notification. That is fast, but a notification can be lost.
-// - The poller finds it in the database, at the latest after one poll interval.
+// - The listener receives a NOTIFY from streamld.publish() or from another gateway's notifier. That
+//   is fast, but it can be lost, and a replica has no listener. For a deletion, the notification
+//   only requests a poll.
+// - The poller finds it in the database, at the latest after one poll interval. When SQL publishers
+//   contend for NOTIFY, the notification_relay lets them omit it, and makes the poller run faster.
 //
 // Both pass the streams' new heads to the watcher. It drops those that it has reported already, or
 // that this engine has committed itself, and calls store_observer::grown() for the rest. The
@@ -26,9 +29,9 @@ struct watch_services {
     incident_list& incidents;
     notifier& peers;
     restore_detector& restores;
-    standby_monitor& standby; // Used only if the engine is read-only.
-    std::function<void(std::string_view stream)> on_growth;
-    std::function<void()> on_unknown_growth; // Any stream may have grown.
+    standby_monitor& standby;                               // Used only if the engine is read-only.
+    std::function<void(std::string_view stream)> on_growth; // For the capture relay.
+    std::function<void()> on_unknown_growth;                // Any stream may have grown.
 };
 
 class watcher {
