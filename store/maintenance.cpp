@@ -8,7 +8,7 @@
 #include "store/postgres/schema/schema.hpp"
 #include "store/sqlite/admin/carrier.hpp"
 #include "store/sqlite/admin/file_copy.hpp"
-#include "store/sqlite/admin/migrate.hpp"
+#include "store/sqlite/admin/migrate_store.hpp"
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/admin/restore.hpp"
 #include "store/sqlite/admin/verify.hpp"

@@ -3,7 +3,7 @@
 #include "store/common/validating_engine.hpp"
 #include "store/postgres/postgres_engine.hpp"
 #include "store/postgres/schema/schema.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/sqlite_engine.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "store/sqlite/epochs.hpp"
 
 #include "store/common/epoch.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>

@@ -11,7 +11,7 @@
 //
 // The functions run in the caller's transaction, on the connection's thread.
 
-#include "store/sqlite/staged_copies.hpp"
+#include "store/sqlite/append/staged_copies.hpp"
 
 namespace streamld::store::sqlite {
 

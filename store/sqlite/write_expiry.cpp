@@ -1,8 +1,8 @@
 // The operations of write_transaction on expiring keys and abandoned streams.
 #include "store/common/copy_marks.hpp"
-#include "store/sqlite/event_table.hpp"
-#include "store/sqlite/expiry_table.hpp"
-#include "store/sqlite/write_transaction.hpp"
+#include "store/sqlite/append/write_transaction.hpp"
+#include "store/sqlite/read/event_table.hpp"
+#include "store/sqlite/retention/expiry_table.hpp"
 
 #include <utility>
 

@@ -13,9 +13,9 @@
 // - A larger page cache, mmap, and spreading a checkpoint's writes with sync_file_range gain little
 //   or nothing.
 
-#include "store/sqlite/change_board.hpp"
+#include "store/sqlite/append/write_queue.hpp"
 #include "store/sqlite/file/held_files.hpp"
-#include "store/sqlite/write_queue.hpp"
+#include "store/sqlite/watch/writer_state.hpp"
 
 #include <functional>
 #include <memory>

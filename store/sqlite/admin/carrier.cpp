@@ -3,15 +3,15 @@
 #include "store/common/refusals.hpp"
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/admin/transfer_reader.hpp"
-#include "store/sqlite/event_inserter.hpp"
-#include "store/sqlite/expiry_table.hpp"
+#include "store/sqlite/append/event_inserter.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/log_pages.hpp"
-#include "store/sqlite/format_1.hpp"
-#include "store/sqlite/journal_table.hpp"
+#include "store/sqlite/read/journal_table.hpp"
+#include "store/sqlite/retention/expiry_table.hpp"
+#include "store/sqlite/retention/sweeper.hpp"
 #include "store/sqlite/rule_tables.hpp"
+#include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/staging.hpp"
-#include "store/sqlite/sweeper.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -2,8 +2,8 @@
 
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
-#include "store/sqlite/format_1.hpp"
-#include "store/sqlite/statistics.hpp"
+#include "store/sqlite/file/statistics.hpp"
+#include "store/sqlite/schema/migrate.hpp"
 
 #include <sqlite3.h>
 

@@ -5,7 +5,7 @@
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
-#include "store/sqlite/format_1.hpp"
+#include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <cerrno>

@@ -1,7 +1,7 @@
 #include "store/sqlite/admin/transfer_reader.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/event_table.hpp"
+#include "store/sqlite/read/event_table.hpp"
 
 namespace streamld::store::sqlite {
 

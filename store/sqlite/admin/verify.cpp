@@ -1,7 +1,7 @@
 #include "store/sqlite/admin/verify.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/format_1.hpp"
+#include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/staging.hpp"
 #include "store/sqlite/stream_table.hpp"
 

@@ -1,14 +1,14 @@
 #include "store/sqlite/capture/database.hpp"
 
-#include "store/sqlite/admin/free_pages.hpp"
 #include "store/sqlite/capture/column_matches.hpp"
 #include "store/sqlite/capture/load.hpp"
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
 #include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/file/database_file.hpp"
-#include "store/sqlite/schema.hpp"
-#include "store/sqlite/sweeper.hpp"
+#include "store/sqlite/file/free_pages.hpp"
+#include "store/sqlite/retention/sweeper.hpp"
+#include "store/sqlite/schema/schema.hpp"
 
 #include <sqlite3.h>
 

@@ -1,7 +1,7 @@
 #include "store/sqlite/file/checkpointer.hpp"
 
 #include "store/sqlite/file/log_pages.hpp"
-#include "store/sqlite/statistics.hpp"
+#include "store/sqlite/file/statistics.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>

@@ -502,7 +502,7 @@ FROM streamld_wrapped_staged
 WHERE token IS NOT NULL;
 
 -- A retry is compared with the stored event. If that event is gone, the key alone decides. The trigger has no joins, so
--- that its plans do not depend on statistics (see store/sqlite/statistics.hpp).
+-- that its plans do not depend on statistics (see store/sqlite/file/statistics.hpp).
 CREATE TRIGGER streamld_publish_once_insert INSTEAD OF INSERT ON streamld_publish_once
 BEGIN
     SELECT RAISE(ABORT, 'streamld: the idempotency key must be a text of 1 to 512 visible ASCII characters')

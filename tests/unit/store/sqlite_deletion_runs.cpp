@@ -1,6 +1,6 @@
-#include "store/sqlite/deletion_runs.hpp"
-#include "store/sqlite/journal_table.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/read/deletion_runs.hpp"
+#include "store/sqlite/read/journal_table.hpp"
+#include "store/sqlite/schema/schema.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,7 +1,7 @@
 // The statement behind lists of streams, by the steps that SQLite takes for it.
 
 #include "store/sqlite/file/connection.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -3,7 +3,7 @@
 
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/file/database_file.hpp"
-#include "store/sqlite/statistics.hpp"
+#include "store/sqlite/file/statistics.hpp"
 #include "support/temp_dir.hpp"
 
 #include <boost/test/unit_test.hpp>

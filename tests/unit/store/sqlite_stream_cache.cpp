@@ -1,8 +1,8 @@
 // What the writer keeps in memory instead of reading it back, and how it drains the staging table.
 
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/append/stream_cache.hpp"
+#include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/staging.hpp"
-#include "store/sqlite/stream_cache.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
--- The last step of the migration from format 1. store/sqlite/format_1.cpp has already copied the rows to the new tables.
+-- The last step of the migration from format 1. store/sqlite/schema/migrate.cpp has already copied the rows to the new tables.
 
 -- Add what happened while the store had no journal, or had lost the triggers that wrote it.
 INSERT INTO streamld_add_entry

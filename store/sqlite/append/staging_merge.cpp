@@ -1,0 +1,125 @@
+#include "store/sqlite/append/event_inserter.hpp"
+#include "store/sqlite/read/page_builder.hpp"
+#include "store/sqlite/staging.hpp"
+
+#include <algorithm>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+/// Deleting this many staged rows counts as merging one event.
+constexpr std::int64_t deletions_per_merge = 4;
+
+/// Calls `visit` with the row of each staged event after `after`, from newest to oldest.
+template <class Visit>
+void walk_staged(connection& db, const stream_row& stream, offset_t after, Visit visit) {
+    constexpr const char* sql = R"(
+        SELECT id, created_at, millisecond, is_snapshot, 1, content_type, key, attributes, payload,
+            previous_slot, token, fingerprint, first
+        FROM streamld_staged_event
+        WHERE slot = ?1)";
+    after = std::max(after, stream.merged_head());
+    std::int64_t slot = stream.last_staged;
+    for (offset_t offset = stream.info.bounds.head; offset > after; --offset) {
+        const auto row = db.query(sql, slot);
+        if (!row->step() || row->integer(0) != stream.event_id(offset))
+            throw storage_fault(errc::corrupt, "a staged event is missing");
+        slot = row->integer(9);
+        visit(*row);
+    }
+}
+
+void insert_from_staging(connection& db, const stream_row& stream) {
+    // The walk finds the rows from newest to oldest, but pages fill better in ascending order.
+    event_page page;
+    page_builder build(page);
+    std::vector<publish_key> keys;
+    walk_staged(db, stream, 0, [&](const statement& row) {
+        build.add(row);
+        keys.push_back({build.keep(row.bytes(10)), build.keep(row.bytes(11)), row.integer(12)});
+    });
+    event_inserter inserter(db);
+    for (std::size_t at = keys.size(); at-- > 0;)
+        inserter.add(stream, page.events[at], keys[at]);
+    inserter.flush();
+}
+
+} // namespace
+
+event_page
+staged_events(connection& db, const stream_row& stream, offset_t after, offset_t through) {
+    event_page page;
+    if (through <= stream.merged_head()) return page;
+    page_builder build(page);
+    walk_staged(db, stream, after, [&](const statement& row) {
+        if (offset_of(row.integer(0)) <= through) build.add(row);
+    });
+    std::reverse(page.events.begin(), page.events.end());
+    return page;
+}
+
+std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream) {
+    std::vector<std::size_t> hashes;
+    walk_staged(db, stream, 0, [&](const statement& row) {
+        if (!row.is_null(10)) hashes.push_back(std::hash<std::string_view>()(row.bytes(10)));
+    });
+    return hashes;
+}
+
+void merge_staged(connection& db, stream_row& stream, const staged_copies& copies) {
+    if (stream.staged_count == 0) return;
+    if (copies.count() == stream.staged_count) {
+        event_inserter inserter(db);
+        copies.insert_into(inserter, stream);
+        inserter.flush();
+    } else {
+        insert_from_staging(db, stream);
+    }
+    db.run("UPDATE streamld_stream SET staged_count = 0, last_staged = 0 WHERE id = ?1", stream.id);
+    stream.staged_count = stream.last_staged = 0;
+}
+
+std::optional<std::int64_t> drain_staging(
+    connection& db,
+    std::int64_t events,
+    std::int64_t now,
+    const std::function<void(const std::string&)>& merge
+) {
+    // A row that has a predecessor was merged together with it. Such a row matters only from slot
+    // ?1 on, where the drain may have to stop.
+    constexpr const char* front = R"(
+        SELECT slot, created_at, previous_slot, id
+        FROM streamld_staged_event
+        WHERE previous_slot = 0 OR slot >= ?1
+        ORDER BY slot)";
+    constexpr const char* owner =
+        "SELECT name, staged_count FROM streamld_stream WHERE id = ?1 AND head - staged_count < ?2";
+    const auto newest = db.integer("SELECT max(slot) FROM streamld_staged_event").value_or(0);
+    const auto first = db.integer("SELECT min(slot) FROM streamld_staged_event").value_or(1);
+    const std::int64_t excess_end = newest - staged_rows_target + 1;
+    std::int64_t budget_end = first + events * deletions_per_merge;
+    std::int64_t drained = newest;
+    std::optional<std::int64_t> oldest;
+    for (const auto row = db.query(front, std::min(excess_end, budget_end)); row->step();) {
+        const std::int64_t slot = row->integer(0);
+        // The age is negative if the clock was set back.
+        const bool is_due =
+            slot < excess_end || std::abs(now - row->integer(1)) >= staged_seconds_max;
+        if (!is_due || slot >= budget_end) {
+            drained = slot - 1;
+            oldest = row->integer(1);
+            break;
+        }
+        if (row->integer(2) != 0) continue;
+        const auto stream =
+            db.query(owner, row->integer(3) >> offset_bits, offset_of(row->integer(3)));
+        if (!stream->step()) continue;
+        budget_end -= stream->integer(1) * deletions_per_merge;
+        merge(std::string(stream->bytes(0)));
+    }
+    if (drained >= first) db.run("DELETE FROM streamld_staged_event WHERE slot <= ?1", drained);
+    return oldest;
+}
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,99 @@
+#include "store/sqlite/append/transaction.hpp"
+
+#include "store/common/validation.hpp"
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+using boost::asio::awaitable;
+
+class session_handle final : public tx_handle {
+public:
+    explicit session_handle(std::shared_ptr<session> own) : own_(std::move(own)) {}
+
+    session_handle(const session_handle&) = delete;
+    session_handle& operator=(const session_handle&) = delete;
+
+    // Reached without an end where the caller's coroutine is destroyed as it waits.
+    ~session_handle() override { own_->abandon(); }
+
+    awaitable<offset_t> publish_with_key_tx(
+        std::string stream, std::optional<std::string> key, std::string payload
+    ) override {
+        append_request request(std::move(stream), new_event(std::move(payload), std::move(key)));
+        checked_append publish = check_append(std::move(request));
+        auto step = [own = own_.get(), publish = std::move(publish)](write_transaction& transaction
+                    ) mutable { return transaction.append(own->keep(std::move(publish))); };
+        const append_outcome outcome = co_await own_->run(std::move(step));
+        co_return outcome.first;
+    }
+
+    awaitable<save_outcome>
+    save_offset_tx(std::string stream, std::string consumer, offset_t offset) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        require_offset(offset);
+        auto step = [stream = std::move(stream), consumer = std::move(consumer), offset](
+                        write_transaction& transaction
+                    ) { return transaction.save_offset(stream, consumer, offset); };
+        const save_outcome outcome = co_await own_->run(std::move(step));
+        co_return outcome;
+    }
+
+    awaitable<std::vector<sql_row>>
+    execute(std::string sql, std::vector<sql_value> parameters) override {
+        auto step = [sql = std::move(sql),
+                     parameters = std::move(parameters)](write_transaction& transaction) {
+            return transaction.execute(sql, parameters);
+        };
+        auto rows = co_await own_->run(std::move(step));
+        co_return rows;
+    }
+
+    awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        return own_->run([stream, consumer](write_transaction& transaction) {
+            return transaction.saved_offset(stream, consumer);
+        });
+    }
+
+private:
+    awaitable<event_page> read_page_tx(read_request request) override {
+        return own_->run([request](write_transaction& transaction) {
+            return transaction.read(request);
+        });
+    }
+
+    std::shared_ptr<session> own_;
+};
+
+} // namespace
+
+awaitable<void> run_transaction(
+    writer& writes, std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline
+) {
+    auto own = std::make_shared<session>(deadline);
+    co_await writes.enter(own);
+    session_handle handle(own);
+    std::exception_ptr fault;
+    try {
+        co_await work(handle);
+    } catch (...) {
+        fault = std::current_exception();
+    }
+    if (!fault) {
+        co_await own->finish(session::ending::commit);
+        co_return;
+    }
+    // The work's own exception is the one to tell, also where the roll-back came from the deadline.
+    try {
+        co_await own->finish(session::ending::roll_back);
+    } catch (const error&) {
+        std::rethrow_exception(fault);
+    }
+    std::rethrow_exception(fault);
+}
+
+} // namespace streamld::store::sqlite
