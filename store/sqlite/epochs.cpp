@@ -1,7 +1,6 @@
 #include "store/sqlite/epochs.hpp"
 
 #include "store/common/epoch.hpp"
-#include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>

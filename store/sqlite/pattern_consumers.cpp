@@ -6,15 +6,12 @@ std::vector<pattern_consumer> list_pattern_consumers(
     connection& db, const std::string& pattern, const std::string& from, std::size_t limit
 ) {
     constexpr const char* sql = R"(
-        SELECT name, position
+        SELECT pattern, name, position
         FROM streamld_pattern_consumer
         WHERE pattern = ?1 AND name >= ?2
         ORDER BY name
         LIMIT ?3)";
-    std::vector<pattern_consumer> found;
-    for (const auto row = db.query(sql, pattern, from, limit); row->step();)
-        found.push_back({pattern, std::string(row->bytes(0)), std::string(row->bytes(1))});
-    return found;
+    return db.all<pattern_consumer>(sql, pattern, from, limit);
 }
 
 std::vector<std::string> list_consumed_patterns(connection& db, const std::string& prefix) {
@@ -24,10 +21,7 @@ std::vector<std::string> list_consumed_patterns(connection& db, const std::strin
         WHERE instr(pattern, ?1) = 1 OR instr(?1, substr(pattern, 1, instr(pattern || '*', '*') - 1)) = 1
         ORDER BY pattern
         LIMIT 1000)";
-    std::vector<std::string> patterns;
-    for (const auto row = db.query(sql, prefix); row->step();)
-        patterns.emplace_back(row->bytes(0));
-    return patterns;
+    return db.all<std::string>(sql, prefix);
 }
 
 bool save_pattern_consumer(
@@ -40,7 +34,8 @@ bool save_pattern_consumer(
     constexpr const char* replace = R"(
         INSERT OR REPLACE INTO streamld_pattern_consumer (pattern, name, position)
         VALUES (?1, ?2, ?3))";
-    if (db.text(find, saved.pattern, saved.consumer).value_or("") != expected) return false;
+    if (db.first<std::string>(find, saved.pattern, saved.consumer).value_or("") != expected)
+        return false;
     if (saved.position.empty())
         db.run(remove, saved.pattern, saved.consumer);
     else

@@ -7,11 +7,9 @@ namespace {
 schema_rules schemas_in(const row_scope& row) {
     schema_rules found;
     while (row->step()) {
-        schema_rule& rule = found.rules.emplace_back();
-        rule.scope = {std::string(row->bytes(0)), row->integer(1) != 0};
-        rule.schema = row->bytes(2);
-        rule.is_enforced = row->integer(3) != 0;
-        found.version += found.stamps.emplace_back(row->integer(4));
+        auto [rule, stamp] = row->get<schema_rule, std::int64_t>();
+        found.rules.push_back(std::move(rule));
+        found.version += found.stamps.emplace_back(stamp);
     }
     return found;
 }
@@ -21,28 +19,13 @@ schema_rules schemas_in(const row_scope& row) {
 std::vector<retention_rule>
 list_rules(connection& db, bool of_prefixes, const std::string& from, std::size_t limit) {
     constexpr const char* sql = R"(
-        SELECT name, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest,
+        SELECT name, is_prefix, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest,
             keep_from_snapshot, tombstone_age, close_after
         FROM streamld_rule
         WHERE is_prefix = ?1 AND name >= ?2
         ORDER BY name
         LIMIT ?3)";
-    std::vector<retention_rule> found;
-    for (const auto row = db.query(sql, of_prefixes, from, limit); row->step();)
-        found.push_back({
-            .scope = {std::string(row->bytes(0)), of_prefixes},
-            .count = row->integer_or_null(1),
-            .age = row->integer_or_null(2),
-            .bytes = row->integer_or_null(3),
-            .expire_after = row->integer_or_null(4),
-            .expire_at = row->integer_or_null(5),
-            .guard_consumers = row->integer(6) != 0,
-            .keep_latest = row->integer(7) != 0,
-            .keep_from_snapshot = row->integer(8) != 0,
-            .tombstone_age = row->integer_or_null(9),
-            .close_after = row->integer_or_null(10),
-        });
-    return found;
+    return db.all<retention_rule>(sql, of_prefixes, from, limit);
 }
 
 std::optional<retention_rule> find_rule(connection& db, const std::string& stream) {

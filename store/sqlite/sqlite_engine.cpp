@@ -3,14 +3,19 @@
 #include "store/common/closer.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/health.hpp"
+#include "store/sqlite/append/consumer_offsets.hpp"
+#include "store/sqlite/append/publish.hpp"
 #include "store/sqlite/append/transaction.hpp"
+#include "store/sqlite/consumer_table.hpp"
 #include "store/sqlite/file/checkpointer.hpp"
 #include "store/sqlite/pattern_consumers.hpp"
 #include "store/sqlite/read/journal_table.hpp"
 #include "store/sqlite/read/reader.hpp"
 #include "store/sqlite/retention/expiry_table.hpp"
+#include "store/sqlite/retention/inspection.hpp"
 #include "store/sqlite/retention/retention_batch.hpp"
 #include "store/sqlite/rule_tables.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 #include "store/sqlite/writer.hpp"
 
@@ -27,23 +32,19 @@ using boost::asio::awaitable;
 
 constexpr std::size_t waiting_reads_max = 65536;
 
-std::vector<std::unique_ptr<reader>> make_readers(
-    const database_settings& settings,
-    held_files& files,
-    incident_list& incidents,
-    std::size_t count
-) {
+std::vector<std::unique_ptr<reader>> make_readers(engine_services& engine, std::size_t count) {
     std::vector<std::unique_ptr<reader>> readers;
     for (std::size_t i = 0; i < std::max<std::size_t>(count, 1); ++i)
-        readers.push_back(std::make_unique<reader>(settings, files, incidents));
+        readers.push_back(std::make_unique<reader>(engine.settings, engine.files, engine.incidents)
+        );
     return readers;
 }
 
-/// Calls a member function of `owner`, or a function that takes its connection.
+/// Calls an operation of `owner`, or a function that takes its connection.
 template <auto Operation, class Owner, class... Arguments>
 auto call_operation(Owner& owner, const Arguments&... arguments) {
-    if constexpr (std::is_member_function_pointer_v<decltype(Operation)>)
-        return (owner.*Operation)(arguments...);
+    if constexpr (std::is_invocable_v<decltype(Operation), Owner&, const Arguments&...>)
+        return std::invoke(Operation, owner, arguments...);
     else
         return Operation(owner.database(), arguments...);
 }
@@ -54,13 +55,10 @@ public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
           settings_(prepare_database(path, options)), files_(settings_),
-          space_(settings_.path, incidents_), board_(observer_),
-          watcher_(settings_, options.poll_interval, incidents_, observer_, files_, board_),
+          space_(settings_.path, incidents_), watcher_(services_, options.poll_interval),
           checkpointer_(settings_, options.wal_bytes_max, incidents_, files_, space_),
-          writer_(settings_, options, observer_, files_, board_, signals()),
-          readers_(
-              make_readers(settings_, files_, incidents_, options.readers), waiting_reads_max
-          ) {
+          writer_(services_, options, signals()),
+          readers_(make_readers(services_, options.readers), waiting_reads_max) {
         if (!settings_.schema_note.empty()) observer_.trouble({}, settings_.schema_note);
         watcher_.start([this] { writer_.look_again(); });
     }
@@ -148,7 +146,7 @@ public:
 
     awaitable<std::vector<consumer_progress>>
     consumers_by_lag(std::size_t limit, deadline_t deadline) override {
-        return run_read<&reader::consumers_by_lag>(deadline, limit);
+        return run_read<&list_consumers_by_lag>(deadline, limit);
     }
 
     awaitable<offset_t>
@@ -181,28 +179,28 @@ public:
     }
 
     awaitable<created> create(std::string stream, deadline_t deadline) override {
-        return run_write<&write_transaction::create>(deadline, std::move(stream));
+        return run_write<&ensure_stream>(deadline, std::move(stream));
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
-        return run_write<&write_transaction::trim_and_request_sweep>(deadline, std::move(request));
+        return run_write<&trim_and_request_sweep>(deadline, std::move(request));
     }
 
     awaitable<save_outcome> save_offset(
         std::string stream, std::string consumer, offset_t offset, deadline_t deadline
     ) override {
-        return run_write<&write_transaction::save_offset>(
+        return run_write<&sqlite::save_offset>(
             deadline, std::move(stream), std::move(consumer), offset
         );
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
-        return run_write<&write_transaction::delete_stream>(deadline, std::move(request));
+        return run_write<&remove_stream>(deadline, std::move(request));
     }
 
     awaitable<void>
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
-        return run_update<&write_transaction::forget_consumer>(
+        return run_update<&sqlite::forget_consumer>(
             deadline, std::move(stream), std::move(consumer)
         );
     }
@@ -229,22 +227,22 @@ public:
     }
 
     awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
-        return run_update<&write_transaction::lease_stream>(deadline, std::move(request));
+        return run_update<&sqlite::lease_stream>(deadline, std::move(request));
     }
 
     awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
-        return run_update<&write_transaction::renew_leases>(deadline, std::move(requests));
+        return run_update<&sqlite::renew_leases>(deadline, std::move(requests));
     }
 
     awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
         const bool is_due = co_await run_read<&has_due_expiry>(deadline);
         if (!is_due) co_return expiry_outcome();
-        co_return co_await run_write<&write_transaction::expire_due>(deadline, limit);
+        co_return co_await run_write<&sqlite::expire_due>(deadline, limit);
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
-        return run_write<&write_transaction::abandon>(deadline, std::move(expected));
+        return run_write<&abandon_stream>(deadline, std::move(expected));
     }
 
     awaitable<std::vector<retention_state>>
@@ -311,7 +309,7 @@ public:
             bytes += name.size() + value.size();
         auto work = [publish = std::move(publish),
                      request = std::move(request)](write_transaction& transaction) {
-            return transaction.amend(publish, request);
+            return amend_stream(transaction, publish, request);
         };
         stream_info amended = co_await writer_.run(std::move(work), deadline, events, bytes);
         co_return amended;
@@ -319,7 +317,7 @@ public:
 
     awaitable<void>
     transaction(std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline) override {
-        co_await run_transaction(writer_, std::move(work), deadline);
+        co_await run_transaction(writer_.queue(), std::move(work), deadline);
     }
 
     awaitable<void> probe(deadline_t deadline) override {
@@ -415,20 +413,12 @@ private:
 
     writer::signals signals() {
         writer::signals tell;
-        tell.foreign_commit = [this] { watcher_.poke(); };
-        tell.rests = [this] { watcher_.poke(); };
+        tell.wake_watcher = [this] { watcher_.wake(); };
         tell.wal_has_pages = [this](connection& db, int pages) {
             checkpointer_.log_has_pages(pages);
             space_.log_has_pages(db, pages);
         };
-        tell.has_written = [this] {
-            incidents_.job_succeeded({work_kind::commit}, "the store accepts writes again");
-        };
-        tell.failed = [this](const error& failure) {
-            if (failure.which() == errc::full) static_cast<void>(space_.spend());
-            incidents_.job_failed({work_kind::commit}, failure, failure.detail());
-            incidents_.note_failure({work_kind::write}, failure);
-        };
+        tell.disk_is_full = [this] { static_cast<void>(space_.spend()); };
         return tell;
     }
 
@@ -449,7 +439,7 @@ private:
     incident_list incidents_{observer_};
     held_files files_;
     space_reserve space_;
-    change_board board_;
+    engine_services services_{settings_, observer_, incidents_, files_};
     watcher watcher_;
     checkpointer checkpointer_;
     writer writer_;

@@ -11,7 +11,7 @@
 //
 // The functions run in the caller's transaction, on the connection's thread.
 
-#include "store/sqlite/append/staged_copies.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 namespace streamld::store::sqlite {
 
@@ -29,26 +29,23 @@ inline constexpr std::int64_t staged_rows_target = 65536;
 inline constexpr std::int64_t staged_seconds_max = 10;
 inline constexpr std::size_t staged_copies_bytes_max = std::size_t{32} << 20; // Of all streams.
 
-/// The stream's staged events in the given range, in ascending order.
-[[nodiscard]] event_page staged_events(
-    connection& db, const stream_row& stream, offset_t after, offset_t through = offset_max
-);
-
-/// The std::hash values of the idempotency keys of the stream's staged events.
-[[nodiscard]] std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream);
-
-/// Moves the stream's staged events and their idempotency keys to their tables. It reads the
-/// staging table unless `copies` has all of them.
-void merge_staged(connection& db, stream_row& stream, const staged_copies& copies = {});
-
-/// Deletes rows from the front of the table while it is too long or they are too old, until about
-/// `events` events have been merged. `merge` must call merge_staged() for the named stream. Returns
-/// the creation time of the oldest remaining row. Times are in seconds since 1970.
-std::optional<std::int64_t> drain_staging(
-    connection& db,
-    std::int64_t events,
-    std::int64_t now,
-    const std::function<void(const std::string&)>& merge
-);
+/// Calls `visit` with the row of each staged event after `after`, from newest to oldest.
+template <class Visit>
+void walk_staged(connection& db, const stream_row& stream, offset_t after, Visit visit) {
+    constexpr const char* sql = R"(
+        SELECT id, created_at, millisecond, is_snapshot, 1, content_type, key, attributes, payload,
+            previous_slot, token, fingerprint, first
+        FROM streamld_staged_event
+        WHERE slot = ?1)";
+    after = std::max(after, stream.merged_head());
+    std::int64_t slot = stream.last_staged;
+    for (offset_t offset = stream.info.bounds.head; offset > after; --offset) {
+        const auto row = db.query(sql, slot);
+        if (!row->step() || row->integer(0) != stream.event_id(offset))
+            throw storage_fault(errc::corrupt, "a staged event is missing");
+        slot = row->integer(9);
+        visit(*row);
+    }
+}
 
 } // namespace streamld::store::sqlite

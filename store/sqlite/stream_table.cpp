@@ -8,45 +8,21 @@ namespace streamld::store::sqlite {
 
 namespace {
 
+/// Selects a stream_row.
 std::string select_streams(const char* clauses) {
     return std::string(R"(
-        SELECT id, name, epoch, head, horizon, is_closed, kept_after, purged_through,
-            has_trimmed_snapshot, created_at, last_published_at, change_number, last_position,
-            staged_count, last_staged, close_reason
+        SELECT id, name, TRUE, epoch, head, horizon, is_closed, kept_after, purged_through,
+            has_trimmed_snapshot, close_reason IS NOT NULL, created_at, last_published_at,
+            change_number, last_position, staged_count, last_staged
         FROM streamld_stream )") +
            clauses;
-}
-
-stream_row stream_of_row(const statement& row) {
-    stream_row stream;
-    stream.id = row.integer(0);
-    stream.info.stream = row.bytes(1);
-    stream_bounds& bounds = stream.info.bounds;
-    bounds.exists = true;
-    bounds.epoch = row.bytes(2);
-    bounds.head = row.integer(3);
-    bounds.horizon = row.integer(4);
-    bounds.is_closed = row.integer(5) != 0;
-    bounds.kept_after = row.integer_or_null(6).value_or(offset_max);
-    bounds.purged_through = row.integer(7);
-    bounds.has_trimmed_snapshot = row.integer(8) != 0;
-    stream.info.created_at = row.integer(9);
-    stream.info.last_event_at = row.integer_or_null(10);
-    stream.change_number = row.integer(11);
-    stream.last_position = row.integer(12);
-    stream.staged_count = row.integer(13);
-    stream.last_staged = row.integer(14);
-    bounds.is_abandoned = !row.is_null(15);
-    return stream;
 }
 
 } // namespace
 
 std::optional<stream_row> find_stream(connection& db, const std::string& name) {
     static const std::string sql = select_streams("WHERE name = ?1");
-    const auto row = db.query(sql.c_str(), name);
-    if (!row->step()) return std::nullopt;
-    return stream_of_row(*row);
+    return db.first<stream_row>(sql.c_str(), name);
 }
 
 stream_row find_deletion(connection& db, const std::string& name) {
@@ -54,9 +30,10 @@ stream_row find_deletion(connection& db, const std::string& name) {
     deleted.info.stream = name;
     const auto row =
         db.query("SELECT head, change_number FROM streamld_deleted WHERE name = ?1", name);
-    if (!row->step()) return deleted;
-    deleted.info.bounds.head = deleted.info.bounds.horizon = row->integer(0);
-    deleted.change_number = row->integer(1);
+    if (row->step())
+        std::tie(deleted.info.bounds.head, deleted.change_number) =
+            row->get<offset_t, std::int64_t>();
+    deleted.info.bounds.horizon = deleted.info.bounds.head;
     return deleted;
 }
 
@@ -67,8 +44,11 @@ std::vector<stream_row> list_streams(
     static const std::string sql = select_streams("WHERE name >= ?1 AND name <> ?2 ORDER BY name");
     std::vector<stream_row> found;
     const auto row = db.query(sql.c_str(), std::max(after, prefix), after);
-    while (found.size() < limit && row->step() && row->bytes(1).starts_with(prefix))
-        found.push_back(stream_of_row(*row));
+    while (found.size() < limit && row->step()) {
+        auto stream = row->get<stream_row>();
+        if (!stream.info.stream.starts_with(prefix)) break;
+        found.push_back(std::move(stream));
+    }
     return found;
 }
 
@@ -77,7 +57,7 @@ std::vector<stream_row> changed_streams(connection& db, std::int64_t after, std:
         select_streams("WHERE change_number > ?1 ORDER BY change_number");
     std::vector<stream_row> found;
     for (const auto row = db.query(sql.c_str(), after); found.size() < limit && row->step();)
-        found.push_back(stream_of_row(*row));
+        found.push_back(row->get<stream_row>());
     return found;
 }
 
@@ -138,35 +118,9 @@ void delete_stream(connection& db, const std::string& name) {
     db.run("INSERT INTO streamld_delete (stream) VALUES (?1)", name);
 }
 
-std::optional<offset_t>
-find_consumer(connection& db, std::int64_t stream_id, const std::string& name) {
-    return db.integer(
-        "SELECT saved FROM streamld_consumer WHERE stream = ?1 AND name = ?2", stream_id, name
-    );
-}
-
-std::vector<consumer_offset> list_consumers(connection& db, std::int64_t stream_id) {
-    constexpr const char* sql =
-        "SELECT name, saved FROM streamld_consumer WHERE stream = ?1 ORDER BY name";
-    std::vector<consumer_offset> found;
-    for (const auto row = db.query(sql, stream_id); row->step();)
-        found.push_back({std::string(row->bytes(0)), row->integer(1)});
-    return found;
-}
-
-void save_consumer(
-    connection& db, std::int64_t stream_id, const std::string& name, offset_t offset
-) {
-    constexpr const char* sql = R"(
-        INSERT INTO streamld_consumer (stream, name, saved)
-        VALUES (?1, ?2, ?3)
-        ON CONFLICT (stream, name) DO UPDATE SET saved = ?3 WHERE saved < ?3)";
-    db.run(sql, stream_id, name, offset);
-}
-
 std::optional<std::string>
 find_attribute(connection& db, std::int64_t stream_id, std::string_view name) {
-    return db.text(
+    return db.first<std::string>(
         "SELECT value FROM streamld_attribute WHERE stream = ?1 AND name = ?2", stream_id, name
     );
 }
@@ -179,15 +133,36 @@ void save_attributes(connection& db, std::int64_t stream_id, const stream_attrib
 }
 
 std::string find_meta(connection& db, std::string_view key) {
-    return db.text("SELECT value FROM streamld_meta WHERE key = ?1", key).value_or("");
+    return db.first<std::string>("SELECT value FROM streamld_meta WHERE key = ?1", key)
+        .value_or("");
 }
 
 void save_meta(connection& db, std::string_view key, std::string_view value) {
     db.run("INSERT OR REPLACE INTO streamld_meta (key, value) VALUES (?1, ?2)", key, value);
 }
 
-void write_probe(connection& db) {
-    db.run("INSERT OR REPLACE INTO streamld_meta (key, value) VALUES ('write_probe', unixepoch())");
+int stored_format(connection& db) {
+    db.run("SELECT 1 FROM sqlite_schema"); // Loads the current schema for has_table().
+    constexpr const char* recorded =
+        "SELECT value FROM main.streamld_meta WHERE key = 'schema_version'";
+    if (db.has_table("streamld_meta"))
+        if (const auto format = db.integer(recorded)) return static_cast<int>(*format);
+    // Tools that copy a schema omit that row. Only format 1 has this column.
+    constexpr const char* inferred =
+        "SELECT 1 FROM pragma_table_info('streamld_stream', 'main') WHERE name = 'changed'";
+    return db.integer(inferred) ? 1 : 0;
+}
+
+void request_sweep(connection& db, std::int64_t stream_id) {
+    db.run("INSERT OR IGNORE INTO streamld_meta VALUES ('sweep.' || ?1, ?1)", stream_id);
+}
+
+std::vector<std::int64_t> requested_sweeps(connection& db) {
+    constexpr const char* sql = R"(
+        SELECT value FROM streamld_meta WHERE key > 'sweep.' AND key < 'sweep/'
+        UNION ALL
+        SELECT id FROM streamld_spare_id WHERE is_swept = 0)";
+    return db.all<std::int64_t>(sql);
 }
 
 } // namespace streamld::store::sqlite

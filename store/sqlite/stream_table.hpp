@@ -1,5 +1,5 @@
 #pragma once
-// Streams, with their consumers, attributes and deletions, and the store's metadata. The functions
+// Streams, with their attributes and deletions, and the store's metadata. The functions
 // run in the caller's transaction, on the connection's thread.
 
 #include "store/engine.hpp"
@@ -20,7 +20,7 @@ inline constexpr std::int64_t stream_id_max = (std::int64_t{1} << 23) - 1;
     return event_id & stream_offset_max;
 }
 
-/// A row of streamld_stream. sql/schema.sql explains the columns.
+/// A row of streamld_stream. It is also the row type; sql/schema.sql explains the columns.
 struct stream_row {
     std::int64_t id = 0;
     stream_info info;
@@ -90,15 +90,6 @@ void mark_abandoned(connection& db, stream_row& stream);
 /// Takes the next change number. Does nothing if the stream does not exist.
 void delete_stream(connection& db, const std::string& name);
 
-[[nodiscard]] std::optional<offset_t>
-find_consumer(connection& db, std::int64_t stream_id, const std::string& name);
-[[nodiscard]] std::vector<consumer_offset> list_consumers(connection& db, std::int64_t stream_id);
-
-/// Never lowers a saved offset.
-void save_consumer(
-    connection& db, std::int64_t stream_id, const std::string& name, offset_t offset
-);
-
 [[nodiscard]] std::optional<std::string>
 find_attribute(connection& db, std::int64_t stream_id, std::string_view name);
 void save_attributes(connection& db, std::int64_t stream_id, const stream_attributes& attributes);
@@ -107,7 +98,13 @@ void save_attributes(connection& db, std::int64_t stream_id, const stream_attrib
 [[nodiscard]] std::string find_meta(connection& db, std::string_view key);
 void save_meta(connection& db, std::string_view key, std::string_view value);
 
-/// Makes a small write, to test that writing works or to add a commit to the log.
-void write_probe(connection& db);
+/// Returns 0 if the database has no store, or if the format is current but not recorded.
+[[nodiscard]] int stored_format(connection& db);
+
+/// Lists the stream until it is swept, so that another process finishes if this one ends first.
+void request_sweep(connection& db, std::int64_t stream_id);
+
+/// Returns the ids of those streams, and of the deleted streams that still have rows.
+[[nodiscard]] std::vector<std::int64_t> requested_sweeps(connection& db);
 
 } // namespace streamld::store::sqlite

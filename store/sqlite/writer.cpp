@@ -1,5 +1,7 @@
 #include "store/sqlite/writer.hpp"
 
+#include "store/sqlite/append/publish.hpp"
+
 #include <algorithm>
 
 namespace streamld::store::sqlite {
@@ -8,11 +10,15 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds session_step_most{20}; // Then others' deadlines are looked at.
 constexpr std::chrono::seconds shared_interval{1};
 constexpr std::chrono::milliseconds give_way_max{2};
-// So long without work is a rest: publishers that wait for each answer are back by then.
-constexpr std::chrono::milliseconds rest_after{2};
+// A publisher that waits for each response has sent its next request within this time.
+constexpr std::chrono::milliseconds idle_after{2};
+
+/// After any other failure, the connection is not trusted again.
+bool is_transient(const error& fault) noexcept {
+    return fault.which() == errc::busy || fault.which() == errc::full;
+}
 
 /// No coroutine waits for this write, so it owns itself.
 class empty_turn final : public pending_write {
@@ -28,17 +34,9 @@ public:
 
 } // namespace
 
-writer::writer(
-    const database_settings& settings,
-    const open_options& options,
-    store_observer& observer,
-    held_files& files,
-    change_board& board,
-    signals tell
-)
-    : settings_(settings), observer_(observer), files_(files), board_(board),
-      tell_(std::move(tell)), queue_(options) {
-    transaction(); // Opening the connection finds the work that an earlier run has left.
+writer::writer(engine_services& engine, const open_options& options, signals tell)
+    : engine_(engine), tell_(std::move(tell)), queue_(options) {
+    open(); // This finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -56,7 +54,7 @@ void writer::stop() {
 writer::append(checked_append publish, deadline_t deadline) {
     const std::size_t events = publish.request.events.size();
     const std::size_t bytes = bytes_of(publish.request);
-    auto work = [&publish](write_transaction& open) { return open.append(publish); };
+    auto work = [&publish](write_transaction& tx) { return append_events(tx, publish); };
     pending_write_of<decltype(work)> write(work, deadline, events, bytes);
     const auto start = [&](completion<append_outcome> done) {
         write.set_waiter(std::move(done));
@@ -68,19 +66,11 @@ writer::append(checked_append publish, deadline_t deadline) {
     co_return outcome.take();
 }
 
-boost::asio::awaitable<nothing> writer::enter(std::shared_ptr<session> own) {
-    auto start = [this, own = std::move(own)](completion<nothing> done) mutable {
-        own->entered = std::move(done);
-        queue_.push(std::move(own));
-    };
-    return await_completion<nothing>(std::move(start));
-}
-
 void writer::look_again() {
-    queue_.push(*new empty_turn(clock::now() + settings_.busy_timeout));
+    queue_.push(*new empty_turn(clock::now() + engine_.settings.busy_timeout));
 }
 
-// ---------------------------------------------------------------- the thread
+// ---------------------------------------------------------------- scheduling
 
 void writer::serve() {
     while (wait_for_work()) {
@@ -90,98 +80,30 @@ void writer::serve() {
             commit_group();
             give_way(last_group_.time);
         }
-        if (own) serve_session(own);
-        if (is_sweep_due()) sweep_alone();
+        if (own) commit_session(*own);
+        if (is_sweep_due()) commit_sweep();
     }
 }
 
 bool writer::wait_for_work() {
     if (!is_sweep_due()) {
-        if (!board_.is_resting() && !queue_.wait(rest_after)) rest();
+        if (!is_idle_ && !queue_.wait(idle_after)) become_idle();
         const auto pause = ceil<std::chrono::milliseconds>(sweep_.next_alone() - clock::now());
         if (!sweep_.has_work() || queue_.wait(pause)) queue_.gather(last_group_);
     }
     return !queue_.is_finished();
 }
 
-/// Others' commits are the watcher's business again, until the next turn.
-void writer::rest() {
-    if (!board_.is_resting() && transaction_ && !transaction_->is_in_transaction())
-        transaction_->record_newest_publish();
-    if (board_.begin_rest()) tell_.rests();
+bool writer::is_sweep_due() const {
+    return sweep_.has_work() && clock::now() >= sweep_.next_alone();
 }
 
-write_transaction& writer::transaction() {
-    if (!transaction_) {
-        patience how_long;
-        how_long.busy_timeout = settings_.busy_timeout;
-        how_long.meanwhile = [this] {
-            rest(); // Somebody else has the lock, and may commit many times.
-            queue_.refuse_late();
-        };
-        transaction_ = std::make_unique<write_transaction>(
-            settings_, std::move(how_long), board_.restores(), sweep_
-        );
-    }
-    return *transaction_;
-}
-
-void writer::begin() {
-    files_.check();
-    const bool has_foreign = transaction().begin();
-    board_.begin_writing();
-    if (has_foreign) {
-        foreign_at_ = clock::now();
-        tell_.foreign_commit();
-    }
-    files_.sync_checkpoint(has_foreign);
-}
-
-void writer::commit() {
-    transaction_->commit();
-    files_.confirm_commit();
-    if (const auto change = transaction_->change()) files_.note_durable(*change);
-}
-
-// After the COMMIT: first the reports, in commit order, then the answers (by the caller of this).
-void writer::finish_commit() {
-    if (const auto change = transaction_->change())
-        board_.report_own(*change, transaction_->changes());
-    board_.end_writing();
-    transaction_->report(observer_);
-    if (!transaction_->has_written()) return;
-    tell_.wal_has_pages(transaction_->database(), transaction_->wal_pages());
-    tell_.has_written();
-}
-
-void writer::commit_group() {
-    const auto began = clock::now();
-    const bool sweeps = sweep_.goes_with_groups();
-    write_group members;
-    std::exception_ptr fault;
-    try {
-        begin();
-        // Taken under the lock: what came in while we waited for it joins this group.
-        members = queue_.take_group();
-        apply_group(members);
-        if (sweeps) sweep_beside(members);
-        commit();
-    } catch (const error& caught) {
-        fault = recover(caught);
-    } catch (const std::exception&) {
-        fault = recover(error(errc::unavailable, "out of memory"));
-    }
-    if (fault && members.empty()) members = queue_.take_group();
-    if (fault && sweeps) sweep_.note_failure(clock::now());
-    sweep_.note_group(clock::now());
-    if (!fault) finish_commit();
-    {
-        const answers_together batch;
-        for (const auto& member : members)
-            member->settle(fault);
-    }
-    last_group_.size = members.size();
-    last_group_.time = clock::now() - began;
+/// Until the next transaction, the watcher must detect the commits of other programs.
+void writer::become_idle() {
+    if (std::exchange(is_idle_, true)) return;
+    if (db_ && !db_->transaction.is_in_transaction()) db_->transaction.record_newest_publish();
+    engine_.writer.update([](writer_state& state) { state.is_idle = state.requests_check = true; });
+    tell_.wake_watcher();
 }
 
 // Whoever waits for SQLite's lock looks for it now and then, and would hardly ever find it between
@@ -192,117 +114,145 @@ void writer::give_way(deadline_t::duration group_time) {
     queue_.grow(std::min<deadline_t::duration>(group_time / 4, give_way_max));
 }
 
-void writer::apply_group(const write_group& members) {
-    const auto now = clock::now();
-    for (const auto& member : members) {
-        if (member->deadline() > now) {
-            member->apply(*transaction_);
-        } else {
-            member->expire();
-        }
+// ---------------------------------------------------------------- the three kinds of transactions
+
+void writer::commit_group() {
+    const auto began = clock::now();
+    const bool sweeps = sweep_.goes_with_groups();
+    write_group members;
+    std::exception_ptr fault;
+    try {
+        write_transaction& tx = begin();
+        // The group includes the writes that have arrived during the wait for the lock.
+        members = queue_.take_group();
+        const auto [events, bytes] = apply_group(members, tx);
+        if (sweeps) db_->sweeps.sweep(sweep_.piece_beside(events, bytes, clock::now()));
+        commit();
+    } catch (const error& caught) {
+        fault = recover(caught);
+    } catch (const std::exception&) {
+        fault = recover(error(errc::unavailable, "out of memory"));
     }
+    if (fault && members.empty()) members = queue_.take_group();
+    if (fault && sweeps) sweep_.note_failure(clock::now());
+    sweep_.note_group(clock::now());
+    if (!fault) report_commit();
+    settle_group(members, fault);
+    last_group_.size = members.size();
+    last_group_.time = clock::now() - began;
 }
 
-// Rolls back. Returns what those are told who waited for the commit.
-std::exception_ptr writer::recover(const error& fault) noexcept {
-    board_.end_writing();
-    const bool is_usable = transaction_ && transaction_->roll_back();
-    const bool is_passing = fault.which() == errc::busy || fault.which() == errc::full;
-    // A connection that met an I/O fault is not trusted again; the next turn opens another.
-    if (!is_usable || !is_passing) transaction_.reset();
-    tell_.failed(fault);
-    return std::make_exception_ptr(classify(fault));
-}
-
-// ---------------------------------------------------------------- transactions of the callers
-
-void writer::serve_session(const std::shared_ptr<session>& own) {
-    if (own->deadline() <= clock::now()) {
-        own->entered.fail(std::make_exception_ptr(too_late()));
-        return;
-    }
+void writer::commit_session(session& own) {
+    if (own.deadline() <= clock::now())
+        return own.entered.fail(std::make_exception_ptr(too_late()));
     try {
         begin();
     } catch (const error& fault) {
-        own->entered.fail(recover(fault));
-        return;
+        return own.entered.fail(recover(fault));
     }
-    own->entered.succeed({});
-    const auto fault = run_session(*own);
-    own->close(fault);
-}
-
-// Runs the steps to the end that the caller asks for, or to the deadline. Null: as the caller
-// wished.
-std::exception_ptr writer::run_session(session& own) {
+    own.entered.succeed({});
+    std::exception_ptr fault;
     try {
-        auto ending = session::ending::none;
-        while (ending == session::ending::none) {
-            const auto now = clock::now();
-            if (now >= own.deadline()) throw transaction_too_late();
-            const auto until = std::min(own.deadline(), now + session_step_most);
-            if (const auto step = own.next(until)) step->run(*transaction_);
-            if (own.fault()) std::rethrow_exception(own.fault());
-            if (!transaction_->is_in_transaction())
-                throw error(errc::statement, "a statement ended the transaction");
-            queue_.refuse_late();
-            ending = own.asked_ending();
-        }
+        const auto ending = own.run_steps(db_->transaction, [this] { queue_.refuse_late(); });
         if (ending == session::ending::commit) {
             commit();
-            finish_commit();
+            report_commit();
         } else {
-            leave_session();
+            roll_back(true);
         }
-        return nullptr;
-    } catch (const storage_fault& fault) {
-        return recover(fault);
+    } catch (const storage_fault& caught) {
+        fault = recover(caught);
     } catch (const error&) {
-        // The caller's own doing says nothing about the storage's health.
-        leave_session();
-        return std::current_exception();
+        roll_back(true); // The caller's mistake says nothing about the storage.
+        fault = std::current_exception();
     }
+    own.close(fault);
 }
 
-void writer::leave_session() noexcept {
-    if (!transaction_->roll_back()) transaction_.reset();
-    board_.end_writing();
-}
-
-// ---------------------------------------------------------------- hidden rows
-
-void writer::sweep_beside(const write_group& members) {
-    std::size_t events = 0;
-    std::size_t bytes = 0;
-    for (const auto& member : members) {
-        events += member->events();
-        bytes += member->bytes();
-    }
-    transaction_->sweep(sweep_.piece_beside(events, bytes, clock::now()));
-}
-
-bool writer::is_sweep_due() const {
-    return sweep_.has_work() && clock::now() >= sweep_.next_alone();
-}
-
-// One piece in a short transaction of its own, so a publish waits for no more than that.
-void writer::sweep_alone() {
+/// One piece in a short transaction, so that a publish waits for no more than that.
+void writer::commit_sweep() {
     try {
-        begin();
-        transaction_->sweep(sweep_piece());
+        write_transaction& tx = begin();
+        db_->sweeps.sweep(sweep_piece());
         commit();
-        board_.end_writing();
-        tell_.wal_has_pages(transaction_->database(), transaction_->wal_pages());
-        sweep_.note_alone(transaction_->wal_pages(), clock::now());
+        engine_.writer.update([](writer_state& state) { state.transaction = 0; });
+        tell_.wal_has_pages(tx.database(), tx.wal_pages());
+        sweep_.note_alone(tx.wal_pages(), clock::now());
     } catch (const error& fault) {
         recover(fault);
         // The events are hidden already, so their rows can wait for the lock or for space.
-        if (fault.which() != errc::busy && fault.which() != errc::full) {
-            sweep_.streams.clear();
-            sweep_.drain_at.reset();
-        }
+        if (!is_transient(fault)) sweep_.forget_work();
         sweep_.note_failure(clock::now());
     }
+}
+
+// ---------------------------------------------------------------- the steps of a transaction
+
+void writer::open() {
+    const auto meanwhile = [this] {
+        become_idle(); // Another program has the lock, and may commit many times.
+        queue_.refuse_late();
+    };
+    const patience how_long{engine_.settings.busy_timeout, meanwhile};
+    db_ = std::make_unique<open_database>(engine_, how_long, sweep_);
+}
+
+write_transaction& writer::begin() {
+    engine_.files.check();
+    if (!db_) open();
+    const bool has_foreign = db_->transaction.begin();
+    if (has_foreign) db_->sweeps.find_work();
+    is_idle_ = false;
+    engine_.writer.update([&](writer_state& state) {
+        state.transaction = ++transactions_;
+        state.is_idle = false;
+        state.requests_check |= has_foreign;
+    });
+    if (has_foreign) {
+        foreign_at_ = clock::now();
+        tell_.wake_watcher();
+    }
+    engine_.files.sync_checkpoint(has_foreign);
+    return db_->transaction;
+}
+
+void writer::commit() {
+    db_->transaction.flush();
+    db_->sweeps.before_commit();
+    db_->transaction.commit();
+    db_->sweeps.committed();
+    engine_.files.confirm_commit();
+    if (const auto change = db_->transaction.change()) engine_.files.note_durable(*change);
+}
+
+/// The observer must learn of a commit before its waiters do.
+void writer::report_commit() {
+    write_transaction& tx = db_->transaction;
+    engine_.writer.update([&tx](writer_state& state) {
+        // If another program's commit is still unreported, the watcher reports both.
+        const auto change = tx.change();
+        if (change && state.reported == *change - tx.changes()) state.reported = *change;
+        state.transaction = 0;
+    });
+    tx.report(engine_.observer);
+    if (!tx.has_written()) return;
+    tell_.wal_has_pages(tx.database(), tx.wal_pages());
+    engine_.incidents.job_succeeded({work_kind::commit}, "the store accepts writes again");
+}
+
+void writer::roll_back(bool keeps_connection) noexcept {
+    if (db_) db_->sweeps.rolled_back();
+    if (db_ && !(db_->transaction.roll_back() && keeps_connection)) db_.reset();
+    engine_.writer.update([](writer_state& state) { state.transaction = 0; });
+}
+
+/// Rolls back, and returns the error for the waiters.
+std::exception_ptr writer::recover(const error& fault) noexcept {
+    roll_back(is_transient(fault));
+    if (fault.which() == errc::full) tell_.disk_is_full();
+    engine_.incidents.job_failed({work_kind::commit}, fault, fault.detail());
+    engine_.incidents.note_failure({work_kind::write}, fault);
+    return std::make_exception_ptr(classify(fault));
 }
 
 } // namespace streamld::store::sqlite

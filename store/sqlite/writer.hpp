@@ -1,8 +1,8 @@
 #pragma once
-// The one thread that writes. What waits is taken together and made durable by one commit (group
-// commit); each waiter is answered after it. A request that fails its own check fails alone; if the
-// storage fails, all of the group do, and the connection is opened anew by itself. Between groups
-// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
+// The thread that writes. It schedules three kinds of transactions, and commits them: a group of
+// waiting writes (group commit), a caller's transaction, and a piece of the sweep. It reports each
+// commit to the observer, and then answers the waiters. A write that fails its own check fails
+// alone. If the storage fails, the whole group fails, and the writer opens a new connection.
 //
 // These optimizations were rejected:
 // - Committing on a single publisher's own thread is slightly faster, but a disk stall would then
@@ -14,8 +14,8 @@
 //   or nothing.
 
 #include "store/sqlite/append/write_queue.hpp"
-#include "store/sqlite/file/held_files.hpp"
-#include "store/sqlite/watch/writer_state.hpp"
+#include "store/sqlite/retention/sweeper.hpp"
+#include "store/sqlite/watch/watcher.hpp"
 
 #include <functional>
 #include <memory>
@@ -27,21 +27,12 @@ class writer {
 public:
     /// What the writer tells the engine's other threads. Called on the writer's thread.
     struct signals {
-        std::function<void()> foreign_commit; // Somebody else committed since the last turn.
-        std::function<void()> rests;          // From now on it does not look for such.
+        std::function<void()> wake_watcher;
         std::function<void(connection&, int)> wal_has_pages; // After a commit of ours.
-        std::function<void()> has_written;
-        std::function<void(const error&)> failed;
+        std::function<void()> disk_is_full;
     };
 
-    writer(
-        const database_settings& settings,
-        const open_options& options,
-        store_observer& observer,
-        held_files& files,
-        change_board& board,
-        signals tell
-    );
+    writer(engine_services& engine, const open_options& options, signals tell);
     writer(const writer&) = delete;
     writer& operator=(const writer&) = delete;
     ~writer();
@@ -65,8 +56,7 @@ public:
 
     boost::asio::awaitable<append_outcome> append(checked_append publish, deadline_t deadline);
 
-    /// Waits until the transaction of `own` has begun. From then on its deadline ends it.
-    boost::asio::awaitable<nothing> enter(std::shared_ptr<session> own);
+    [[nodiscard]] write_queue& queue() noexcept { return queue_; }
 
     /// Takes a turn without a write: what somebody else did to the store is met under its lock.
     void look_again();
@@ -77,34 +67,39 @@ public:
     void stop();
 
 private:
+    struct open_database {
+        write_transaction transaction;
+        sweeper sweeps;
+
+        open_database(engine_services& engine, patience how_long, sweep_plan& plan)
+            : transaction(engine.settings, std::move(how_long), engine.restores, plan.streams),
+              sweeps(transaction, plan) {}
+    };
+
     void serve();
     bool wait_for_work();
-    void rest();
-    write_transaction& transaction();
-    void begin();
+    void become_idle();
+    void open();
+    write_transaction& begin();
     void commit();
-    void finish_commit();
-    void commit_group();
-    void give_way(deadline_t::duration group_time);
-    void apply_group(const write_group& members);
-    void serve_session(const std::shared_ptr<session>& own);
-    std::exception_ptr run_session(session& own);
-    void leave_session() noexcept;
-    void sweep_beside(const write_group& members);
-    [[nodiscard]] bool is_sweep_due() const;
-    void sweep_alone();
+    void report_commit();
+    void roll_back(bool keeps_connection) noexcept;
     std::exception_ptr recover(const error& fault) noexcept;
+    void commit_group();
+    void commit_session(session& own);
+    void commit_sweep();
+    void give_way(deadline_t::duration group_time);
+    [[nodiscard]] bool is_sweep_due() const;
 
-    const database_settings settings_;
-    store_observer& observer_;
-    held_files& files_;
-    change_board& board_;
+    engine_services& engine_;
     const signals tell_;
     write_queue queue_;
 
     // Only for the writer's thread.
     sweep_plan sweep_;
-    std::unique_ptr<write_transaction> transaction_;
+    std::unique_ptr<open_database> db_;
+    std::uint64_t transactions_ = 0;
+    bool is_idle_ = true;
     past_group last_group_;
     deadline_t foreign_at_{}; // When another program's commit was last met.
 

@@ -6,21 +6,6 @@
 
 namespace streamld::store {
 
-stream_info read_stream_row(const row_cursor& row) {
-    stream_info info{row.text(0), {}, row.integer(5), row.integer_or_null(6)};
-    stream_bounds& bounds = info.bounds;
-    bounds.epoch = row.bytes(1);
-    bounds.exists = !bounds.epoch.empty();
-    bounds.head = row.integer(2);
-    bounds.horizon = bounds.exists ? row.integer(3) : bounds.head;
-    bounds.is_closed = row.flag(4);
-    if (row.integer(7) < row.integer(3)) bounds.kept_after = row.integer(7);
-    bounds.purged_through = row.integer(8);
-    bounds.has_trimmed_snapshot = row.flag(9);
-    bounds.is_abandoned = !row.bytes(10).empty();
-    return info;
-}
-
 std::optional<std::string> adopt_epoch(const stream_piece& piece, stream_info& current) {
     if (!piece.change || !piece.change->keeps_events) return std::nullopt;
     const stream_bounds& expected = piece.change->before;

@@ -4,6 +4,7 @@
 // Blocking; one thread. Throws store::error with a detail for the operator.
 
 #include "store/common/copy_marks.hpp"
+#include "store/common/row_mapping.hpp"
 #include "store/transfer/records.hpp"
 
 #include <memory>
@@ -18,43 +19,34 @@ public:
 
     /// Returns false after the last row, and must not be called again then.
     virtual bool next() = 0;
-    [[nodiscard]] virtual std::optional<std::int64_t> integer_or_null(int column) const = 0;
-    /// Empty for NULL. The view is valid until next().
+    [[nodiscard]] virtual bool is_null(int column) const = 0;
+    [[nodiscard]] virtual std::int64_t integer(int column) const = 0;
     [[nodiscard]] virtual std::string_view bytes(int column) const = 0;
 
-    [[nodiscard]] std::int64_t integer(int column) const {
-        return integer_or_null(column).value_or(0);
+    /// Its views are valid until next().
+    template <class Row>
+    [[nodiscard]] Row get() const {
+        Row row{};
+        read_columns(*this, row);
+        return row;
     }
-
-    [[nodiscard]] bool flag(int column) const { return integer(column) != 0; }
-
-    [[nodiscard]] std::string text(int column) const { return std::string(bytes(column)); }
 };
 
-/// What an export reads. Column 0 is the name of a stream or prefix, and the comments list the
-/// other columns. Rows are in byte order of columns 0 and 1, unless a comment says otherwise.
+/// What an export reads. exporter.cpp has the row type of each table. Rows are in byte order of
+/// their first two columns, unless a comment says otherwise.
 enum class export_table {
-    // epoch, head, horizon, is_closed, created_at, last_event_at, floor, purged_through,
-    // has_trimmed_snapshot, close_reason, number of kept events
     streams,
-    // kind, position, after, through. For each stream its end, then its events in ascending order.
-    journal,
-    consumers,        // name, offset
-    idempotency_keys, // key, fingerprint, first, last, created_at
-    attributes,       // name, value. The attributes of copy_marks.hpp are omitted.
-    expiries,         // key, sequence, expires_at. Only for open streams.
-    deletions,        // head, position, whether the stream exists again
-    // is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after,
-    // guard_consumers, keep_latest, keep_from_snapshot. The rules of streams precede those of
-    // prefixes.
-    rules,
-    pattern_consumers, // name, position
-    schemas,           // is_prefix, schema, is_enforced
-    safeguards,        // Column 0 is a key of safeguards.hpp. The rows have no order.
+    journal, // For each stream its end, then its events in ascending order.
+    consumers,
+    idempotency_keys,
+    attributes, // Without those of copy_marks.hpp.
+    expiries,   // Only for open streams.
+    deletions,
+    rules, // The rules of streams precede those of prefixes.
+    pattern_consumers,
+    schemas,
+    safeguards, // The keys of safeguards.hpp, in no order.
 };
-
-/// Reads a row of export_table::streams. A stream without an epoch does not exist.
-[[nodiscard]] stream_info read_stream_row(const row_cursor& row);
 
 struct named_event {
     std::string_view stream; // Valid until the cursor advances.

@@ -13,42 +13,57 @@ namespace {
 constexpr std::uint64_t events_per_progress_report = 256;
 constexpr std::size_t exported_origins_max = 16;
 
-/// Reads the rows of a cursor stream by stream.
+struct exported_stream_row {
+    stream_info info;
+    std::int64_t kept_events = 0;
+};
+
+struct exported_journal_row {
+    journal_kind kind = journal_kind::events;
+    std::int64_t position = 0;
+    offset_t after = 0;
+    offset_t through = 0;
+};
+
+struct exported_deletion_row {
+    offset_t head = 0;
+    std::int64_t position = 0;
+    bool is_recreated = false;
+};
+
+/// Reads a table stream by stream. Its first column is the stream's name, and `Row` has the others.
+template <class Row>
 class grouped_rows {
 public:
     explicit grouped_rows(std::unique_ptr<row_cursor> rows) : rows_(std::move(rows)) { advance(); }
 
     /// Skips the rows of earlier streams. Returns true if the current row belongs to this one.
     bool seek(std::string_view stream) {
-        while (has_row_ && rows_->bytes(0) < stream)
+        while (has_row_ && std::get<0>(row_) < stream)
             advance();
-        return has_row_ && rows_->bytes(0) == stream;
+        return has_row_ && std::get<0>(row_) == stream;
     }
 
-    void advance() { has_row_ = rows_->next(); }
+    void advance() {
+        has_row_ = rows_->next();
+        if (has_row_) row_ = rows_->get<decltype(row_)>();
+    }
 
-    const row_cursor& operator*() const noexcept { return *rows_; }
+    Row& operator*() noexcept { return std::get<1>(row_); }
 
-    const row_cursor* operator->() const noexcept { return rows_.get(); }
+    Row* operator->() noexcept { return &**this; }
 
 private:
     std::unique_ptr<row_cursor> rows_;
+    std::tuple<std::string_view, Row> row_;
     bool has_row_ = false;
 };
 
-deleted_stream read_deletion_row(const row_cursor& row) {
-    return {row.text(0), row.integer(1), row.integer(2)};
-}
-
-retention_rule read_rule_row(const row_cursor& row) {
-    retention_rule rule;
-    rule.scope = {row.text(0), row.flag(1)};
-    int column = 2;
-    for (const auto& [name, member] : exported_limits)
-        rule.*member = row.integer_or_null(column++);
-    for (const auto& [name, member] : exported_flags)
-        rule.*member = row.flag(column++);
-    return rule;
+/// A deletion is a record of its own only if the stream does not exist again.
+std::optional<deleted_stream> read_final_deletion(const row_cursor& rows) {
+    auto [stream, row] = rows.get<std::tuple<std::string, exported_deletion_row>>();
+    if (row.is_recreated) return std::nullopt;
+    return deleted_stream{std::move(stream), row.head, row.position};
 }
 
 /// A store that has only imported entries issues the positions of its origin, and none of its own.
@@ -68,14 +83,14 @@ export_header make_header(carrier& from, const std::string& prefix) {
         header.version = std::max(header.version, version);
     };
     for (const auto rows = from.scan(export_table::streams, prefix); rows->next();) {
-        const stream_bounds bounds = read_stream_row(*rows).bounds;
+        const auto row = rows->get<exported_stream_row>();
+        const stream_bounds& bounds = row.info.bounds;
         ++header.streams;
-        header.events +=
-            static_cast<std::uint64_t>(bounds.head - bounds.horizon + rows->integer(11));
+        header.events += static_cast<std::uint64_t>(bounds.head - bounds.horizon + row.kept_events);
         if (bounds.floor() < bounds.horizon) require_version(4);
     }
     for (const auto rows = from.scan(export_table::rules, prefix); rows->next();) {
-        const retention_rule rule = read_rule_row(*rows);
+        const auto rule = rows->get<retention_rule>();
         require_version(rule.keep_latest || rule.keep_from_snapshot || rule.tombstone_age ? 4 : 2);
         if (rule.close_after) require_version(5);
     }
@@ -85,11 +100,12 @@ export_header make_header(carrier& from, const std::string& prefix) {
     if (from.scan(export_table::attributes, prefix)->next()) require_version(2);
     for (const auto rows = from.scan(export_table::deletions, prefix);
          header.version < 2 && rows->next();)
-        if (!rows->flag(3)) require_version(2);
+        if (read_final_deletion(*rows)) require_version(2);
     // A pattern could match streams that a partial export lacks, so its positions must get a gap.
     if (prefix.empty()) header.origins = exported_origins(from.journal());
     for (const auto rows = from.scan(export_table::safeguards, ""); rows->next();)
-        if (covers_prefix(rows->bytes(0), prefix)) header.safeguards.insert(rows->text(0));
+        if (const auto key = rows->get<std::string>(); covers_prefix(key, prefix))
+            header.safeguards.insert(key);
     return header;
 }
 
@@ -101,20 +117,20 @@ public:
 
     move_report run() {
         for (const auto rows = scan(export_table::streams); rows->next();) {
-            const stream_info stream = read_stream_row(*rows);
+            const stream_info stream = rows->get<exported_stream_row>().info;
             add_stream_line(stream);
             add_events(stream);
             add_metadata(stream.stream);
             report(watch_, {events_written_, header_.events});
         }
         for (const auto rows = scan(export_table::deletions); rows->next();)
-            if (!rows->flag(3)) writer_.add(read_deletion_row(*rows));
+            if (const auto deletion = read_final_deletion(*rows)) writer_.add(*deletion);
         for (const auto rows = scan(export_table::rules); rows->next();)
-            writer_.add(read_rule_row(*rows));
+            writer_.add(rows->get<retention_rule>());
         for (const auto rows = scan(export_table::schemas); rows->next();)
-            writer_.add(schema_rule{{rows->text(0), rows->flag(1)}, rows->text(2), rows->flag(3)});
+            writer_.add(rows->get<schema_rule>());
         for (const auto rows = scan(export_table::pattern_consumers); rows->next();)
-            writer_.add(pattern_consumer{rows->text(0), rows->text(1), rows->text(2)});
+            writer_.add(rows->get<pattern_consumer>());
         writer_.finish();
         return {header_.streams, events_written_};
     }
@@ -125,18 +141,20 @@ private:
     void add_stream_line(const stream_info& stream) {
         exported_stream exported;
         exported.info = stream;
-        if (deletions_.seek(stream.stream)) exported.deletion = read_deletion_row(*deletions_);
-        constexpr auto end = static_cast<std::int64_t>(journal_kind::end);
-        for (; journal_.seek(stream.stream) && journal_->integer(1) == end; journal_.advance())
-            if (stream.bounds.is_closed) exported.closed_position = journal_->integer(2);
+        if (deletions_.seek(stream.stream))
+            exported.deletion =
+                deleted_stream{stream.stream, deletions_->head, deletions_->position};
+        for (; journal_.seek(stream.stream) && journal_->kind == journal_kind::end;
+             journal_.advance())
+            if (stream.bounds.is_closed) exported.closed_position = journal_->position;
         exported.trimmed_position = position_of(stream.stream, stream.bounds.horizon);
         writer_.add(exported);
     }
 
     /// Returns 0 if no entry contains the offset. The offsets of successive calls must ascend.
     std::int64_t position_of(const std::string& stream, offset_t offset) {
-        for (; journal_.seek(stream) && journal_->integer(3) < offset; journal_.advance())
-            if (offset <= journal_->integer(4)) return journal_->integer(2);
+        for (; journal_.seek(stream) && journal_->after < offset; journal_.advance())
+            if (offset <= journal_->through) return journal_->position;
         return 0;
     }
 
@@ -160,23 +178,16 @@ private:
 
     void add_metadata(const std::string& stream) {
         for (; consumers_.seek(stream); consumers_.advance())
-            writer_.add(consumer_offset{consumers_->text(1), consumers_->integer(2)});
+            writer_.add(*consumers_);
         for (; keys_.seek(stream); keys_.advance()) {
-            idempotency_record record{
-                keys_->text(1),
-                keys_->text(2),
-                keys_->integer(3),
-                keys_->integer(4),
-                keys_->integer(5)};
-            if (record.fingerprint.empty())
-                record.fingerprint = fingerprint_of_event(stream, record.first);
-            writer_.add(record);
+            if (keys_->fingerprint.empty())
+                keys_->fingerprint = fingerprint_of_event(stream, keys_->first);
+            writer_.add(*keys_);
         }
         for (; attributes_.seek(stream); attributes_.advance())
-            writer_.add(exported_attribute{attributes_->text(1), attributes_->text(2)});
+            writer_.add(*attributes_);
         for (; expiries_.seek(stream); expiries_.advance())
-            writer_.add(expiry_record{
-                expiries_->text(1), expiries_->integer(2), expiries_->integer(3)});
+            writer_.add(*expiries_);
     }
 
     /// A publish with SQL stores no fingerprint on SQLite, but Postgres needs one.
@@ -198,12 +209,12 @@ private:
     const job_watch& watch_;
     const export_header header_;
     export_writer writer_;
-    grouped_rows journal_{scan(export_table::journal)};
-    grouped_rows deletions_{scan(export_table::deletions)};
-    grouped_rows consumers_{scan(export_table::consumers)};
-    grouped_rows keys_{scan(export_table::idempotency_keys)};
-    grouped_rows attributes_{scan(export_table::attributes)};
-    grouped_rows expiries_{scan(export_table::expiries)};
+    grouped_rows<exported_journal_row> journal_{scan(export_table::journal)};
+    grouped_rows<exported_deletion_row> deletions_{scan(export_table::deletions)};
+    grouped_rows<consumer_offset> consumers_{scan(export_table::consumers)};
+    grouped_rows<idempotency_record> keys_{scan(export_table::idempotency_keys)};
+    grouped_rows<exported_attribute> attributes_{scan(export_table::attributes)};
+    grouped_rows<expiry_record> expiries_{scan(export_table::expiries)};
     std::unique_ptr<event_cursor> events_ = from_.scan_events(prefix_);
     std::optional<named_event> next_ = events_->next();
     std::uint64_t events_written_ = 0;

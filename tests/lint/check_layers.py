@@ -15,26 +15,38 @@ BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
 
-POSTGRES_SHARED = {"store", "store/postgres/libpq", "store/postgres"}
-# Each directory of the Postgres engine, with the others that it may include.
-POSTGRES_SUBJECTS = {
-    "schema": [],
-    "watch": ["schema"],
-    "read": ["watch"],
-    "capture": ["schema", "watch"],
-    "append": ["read"],
-    "retention": ["append", "read", "watch"],
-    "admin": ["append", "capture", "read", "schema"],
+# The lowest directory of each engine, which has its connection to the database.
+DRIVERS = {"postgres": "store/postgres/libpq", "sqlite": "store/sqlite/file"}
+# The subjects of each engine, with the others that each may include.
+SUBJECTS = {
+    "postgres": {
+        "schema": [],
+        "watch": ["schema"],
+        "read": ["watch"],
+        "capture": ["schema", "watch"],
+        "append": ["read"],
+        "retention": ["append", "read", "watch"],
+        "admin": ["append", "capture", "read", "schema"],
+    },
+    "sqlite": {
+        "schema": [],
+        "capture": ["schema"],
+        "read": ["capture"],
+        "watch": ["capture", "read", "schema"],
+        "append": ["capture", "read", "schema", "watch"],
+        "retention": ["append", "capture", "read", "schema"],
+        "admin": ["append", "read", "retention", "schema"],
+    },
 }
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
     "store": set(),
-    "store/sqlite": {"store"},
-    "store/postgres/libpq": {"store"},
-    "store/postgres": {"store", "store/postgres/libpq"},
-    **{f"store/postgres/{subject}": POSTGRES_SHARED | {f"store/postgres/{name}" for name in below}
-       for subject, below in POSTGRES_SUBJECTS.items()},
+    **{driver: {"store"} for driver in DRIVERS.values()},
+    **{f"store/{engine}": {"store", driver} for engine, driver in DRIVERS.items()},
+    **{f"store/{engine}/{subject}": {"store", DRIVERS[engine], f"store/{engine}"}
+       | {f"store/{engine}/{name}" for name in below}
+       for engine, subjects in SUBJECTS.items() for subject, below in subjects.items()},
     "gateway/base": set(),
     "gateway/metrics": {"base", "store"},
     "gateway/net": {"base", "metrics"},
@@ -68,7 +80,7 @@ LAYERS = {
 BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
 # folder: the Boost libraries that it may use; the others may use any but Beast
 BOOST = {
-    "store": BOOST_SMALL | {"json"},
+    "store": BOOST_SMALL | {"json", "pfr"},
     **{folder: BOOST_SMALL | {"endian", "pfr"} for folder in LAYERS if folder.startswith("store/")},
     "gateway/base": BOOST_SMALL | {"intrusive", "scope_exit"},
 }
@@ -92,13 +104,17 @@ FENCED = {
 # What stands above the engines in store/, so that no arrow runs back up.
 ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
 
-# These files connect the directories of the Postgres engine, whose other files may not include them.
-POSTGRES_ENGINE = re.compile(r"store/postgres/(postgres_engine|engine_core)\.[ch]pp")
+# These files connect the directories of an engine, whose other files may not include them.
+ENGINE_TOP = re.compile(r"store/(postgres/(postgres_engine|engine_core)|sqlite/(sqlite_engine|writer))\.[ch]pp")
 
-# The calls that read a column by its number, and the files of the Postgres engine that may use them.
+# The calls that read a column by its number, and the files of the engines that may use them: the drivers, the tuned
+# code of appends, pages and the journal, and two queries whose number of columns varies.
 COLUMN_BY_NUMBER = re.compile(
-    r"(\.|->)(read\(\w+, \w+, \w+\)|(boolean|bytes|integer|integer_or_null|is_null|flag|text)\([^)])")
-READS_BY_NUMBER = re.compile(r"store/postgres/(libpq/.*|append/append_group\.cpp|read/page_builder\.cpp)")
+    r"(\.|->)(read\(\w+, (row\w*|\d+), \w+\)|(boolean|bytes|integer|integer_or_null|is_null|flag|text)\((\d|(row|column)\b))")
+READS_BY_NUMBER = re.compile(
+    r"store/postgres/(libpq/.*|append/append_group\.cpp|read/page_builder\.cpp)"
+    r"|store/sqlite/(file/(connection|callers_statement)|staging|append/staging_merge|admin/transfer_reader"
+    r"|read/(event_table|journal_table|latest_finder|page_builder)|capture/(column_matches|state))\.[ch]pp")
 
 # Pure text functions, which every layer may include.
 SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "store/common/json_text.hpp"}
@@ -126,9 +142,9 @@ def project_fault(path, folder, target):
     included = folder_of(target if target.startswith("store/") else f"gateway/{target}")
     if included == "gateway" or "/" not in target:
         return "project includes start at a layer, like \"store/event.hpp\" or \"hub/stream/cursor.hpp\""
-    if POSTGRES_ENGINE.fullmatch(path) and included.startswith("store/postgres"):
+    if ENGINE_TOP.fullmatch(path) and included.startswith(folder):
         return None
-    if POSTGRES_ENGINE.fullmatch(target) and folder.startswith("store/postgres"):
+    if ENGINE_TOP.fullmatch(target) and folder.startswith("store/"):
         return "a part of the engine may not include the engine"
     if included == folder or target in SHARED_TEXT:
         return None
@@ -163,9 +179,9 @@ def faults_in(path, text):
     for call in re.finditer(r"shared\.engine\s*\.(\w+)", text):
         if folder.startswith("gateway/api") and call.group(1) not in UNLIMITED_OPERATIONS:
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: {call.group(1)}: read with exchange::read()"
-    if path.startswith("store/postgres/") and not READS_BY_NUMBER.fullmatch(path):
+    if folder.startswith("store/") and not READS_BY_NUMBER.fullmatch(path):
         for call in COLUMN_BY_NUMBER.finditer(text):
-            yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: read rows with all(), first() or one()"
+            yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: read rows as a row type"
 
 
 def self_check():
@@ -195,6 +211,9 @@ def self_check():
         ("gateway/cli/client/a.cpp", '"cli/store/a.hpp"'), ("gateway/cli/doctor/a.cpp", '"cli/commands.hpp"'),
         ("gateway/cli/common/a.cpp", '"cli/client/a.hpp"'),
         ("store/postgres/a.cpp", '"store/postgres/read/a.hpp"'),
+        ("store/sqlite/a.cpp", '"store/sqlite/read/a.hpp"'), ("store/sqlite/file/a.cpp", '"store/sqlite/a.hpp"'),
+        ("store/sqlite/read/a.cpp", '"store/sqlite/append/a.hpp"'),
+        ("store/sqlite/append/a.cpp", '"store/sqlite/writer.hpp"'),
         ("store/postgres/watch/a.cpp", '"store/postgres/append/a.hpp"'),
         ("store/postgres/a.cpp", '"store/postgres/engine_core.hpp"'),
         ("store/postgres/read/a.cpp", '"store/postgres/engine_core.hpp"'),

@@ -68,12 +68,12 @@ constexpr auto table_definitions = std::to_array<table_definition>({
     {"pattern_consumers", "", "'' AS pattern, '' AS name, '' AS position WHERE false"},
     {"rules",
      "retention_rule.keep_latest",
-     "name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after, "
-     "guard_consumers, keep_latest, keep_from_snapshot FROM streamld.retention_rule"},
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, "
+     "keep_from_snapshot, tombstone_age, close_after FROM streamld.retention_rule"},
     {"rules",
      "retention_rule.name",
-     "name, is_prefix, count, age, bytes, expire_after, expire_at, NULL, NULL, guard_consumers, "
-     "false, false FROM streamld.retention_rule"},
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, guard_consumers, false, false, "
+     "NULL, NULL FROM streamld.retention_rule"},
     {"rules", "", "'' AS name, false AS is_prefix WHERE false"},
     {"schemas",
      "schema_rule.name",
@@ -147,9 +147,9 @@ std::string select_exported(export_table table) {
     switch (table) {
     case export_table::streams:
         return std::string(R"(
-SELECT i.name, i.epoch, h.head, h.horizon, h.is_closed, i.created_at, h.last_event_at, h.floor, h.purged_through,
+SELECT i.name, true, i.epoch, h.head, h.horizon, h.is_closed, nullif(h.floor, h.horizon), h.purged_through,
     coalesce(h.has_trimmed_snapshot, h.horizon > coalesce((SELECT head FROM deleted WHERE name = i.name), 0)),
-    h.close_reason,
+    h.close_reason IS NOT NULL, i.created_at, h.last_event_at,
     CASE WHEN h.floor < h.horizon THEN (
         SELECT count(*)
         FROM events AS e

@@ -32,8 +32,9 @@ public:
         return row;
     }
 
-    [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const override {
-        if (rows_.is_null(row_, column)) return std::nullopt;
+    [[nodiscard]] bool is_null(int column) const override { return rows_.is_null(row_, column); }
+
+    [[nodiscard]] std::int64_t integer(int column) const override {
         return rows_.integer(row_, column);
     }
 

@@ -1,23 +1,14 @@
 #pragma once
 // The rows that one statement has returned. Views into them are valid as long as the result lives.
 //
-// all(), first() and one() read rows as a row type, whose members take the columns in order:
-//
-//   bool: boolean    integers and enumerations: smallint, integer or bigint
-//   std::string and std::string_view: text, name or bytea
-//   structs and tuples: the columns of their members
-//   std::optional<T>: the columns of T. It is empty if the first of them is NULL.
-//
-// Any other member keeps its default value if its column is NULL. Several template arguments stand
-// for a tuple of them. The functions throw error(errc::foreign) if the number or the types of the
-// columns differ, even without rows. Columns of the type void at the end do not count.
+// all(), first() and one() read rows as a row type; see store/common/row_mapping.hpp. They throw
+// error(errc::foreign) if the number or the types of the columns differ, even without rows. Columns
+// of the type void at the end do not count.
 
+#include "store/common/row_mapping.hpp"
 #include "store/postgres/libpq/query.hpp"
 
-#include <boost/pfr/core.hpp>
-
 #include <memory>
-#include <tuple>
 
 struct pg_result;
 
@@ -40,9 +31,6 @@ struct call_site {
 };
 
 enum class column_kind { boolean, integer, string };
-
-template <class First, class... Rest>
-using row_of = std::conditional_t<sizeof...(Rest) == 0, First, std::tuple<First, Rest...>>;
 
 class result {
 public:
@@ -97,20 +85,7 @@ public:
     /// Reads the columns from `column` on, and returns the number of the next one.
     template <class T>
     int read(T& value, int row, int column) const {
-        if constexpr (requires { value.has_value(); }) {
-            const int next = read(value.emplace(), row, column);
-            if (is_null(row, column)) value.reset();
-            return next;
-        } else if constexpr (std::is_constructible_v<std::string_view, T>) {
-            if (!is_null(row, column)) value = bytes(row, column);
-            return column + 1;
-        } else if constexpr (std::is_scalar_v<T>) {
-            if (!is_null(row, column)) value = static_cast<T>(integer(row, column));
-            return column + 1;
-        } else {
-            for_each_member(value, [&](auto& member) { column = this->read(member, row, column); });
-            return column;
-        }
+        return read_columns(row_view{*this, row}, value, column);
     }
 
     [[nodiscard]] int columns() const noexcept;
@@ -125,13 +100,16 @@ private:
         void operator()(pg_result* raw) const noexcept;
     };
 
-    template <class Row, class Visit>
-    static void for_each_member(Row& row, const Visit& visit) {
-        if constexpr (std::is_aggregate_v<Row>)
-            boost::pfr::for_each_field(row, visit);
-        else
-            std::apply([&](auto&... members) { (visit(members), ...); }, row);
-    }
+    struct row_view {
+        const result& rows;
+        int row;
+
+        [[nodiscard]] bool is_null(int column) const { return rows.is_null(row, column); }
+
+        [[nodiscard]] std::int64_t integer(int column) const { return rows.integer(row, column); }
+
+        [[nodiscard]] std::string_view bytes(int column) const { return rows.bytes(row, column); }
+    };
 
     /// Appends the kinds of the columns of T.
     template <class T>

@@ -4,14 +4,15 @@
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/admin/transfer_reader.hpp"
 #include "store/sqlite/append/event_inserter.hpp"
-#include "store/sqlite/file/database_file.hpp"
+#include "store/sqlite/append/publish.hpp"
+#include "store/sqlite/append/staging_merge.hpp"
+#include "store/sqlite/consumer_table.hpp"
 #include "store/sqlite/file/log_pages.hpp"
 #include "store/sqlite/read/journal_table.hpp"
-#include "store/sqlite/retention/expiry_table.hpp"
 #include "store/sqlite/retention/sweeper.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/schema/migrate.hpp"
-#include "store/sqlite/staging.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -1,8 +1,8 @@
 #include "store/sqlite/admin/migrate_store.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/schema/migrate.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -1,9 +1,9 @@
 #include "store/sqlite/admin/outside.hpp"
 
-#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
 #include "store/sqlite/file/statistics.hpp"
 #include "store/sqlite/schema/migrate.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 
 #include <sqlite3.h>
 

@@ -8,8 +8,8 @@ namespace streamld::store::sqlite {
 namespace {
 
 constexpr const char* select_exported_streams = R"(
-    SELECT name, epoch, head, horizon, is_closed, created_at, last_published_at,
-        coalesce(kept_after, horizon), purged_through, has_trimmed_snapshot, close_reason,
+    SELECT name, TRUE, epoch, head, horizon, is_closed, iif(kept_after < horizon, kept_after, NULL), purged_through,
+        has_trimmed_snapshot, close_reason IS NOT NULL, created_at, last_published_at,
         CASE WHEN kept_after < horizon THEN (
             SELECT count(*)
             FROM streamld_event AS e
@@ -92,8 +92,8 @@ std::string select_exported(connection& db, export_table table) {
             ORDER BY name)";
     case export_table::rules:
         return R"(
-            SELECT name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after,
-                guard_consumers, keep_latest, keep_from_snapshot
+            SELECT name, is_prefix, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest,
+                keep_from_snapshot, tombstone_age, close_after
             FROM streamld_rule
             WHERE name >= ?1 AND name < ?2
             ORDER BY is_prefix, name)";
@@ -118,8 +118,10 @@ public:
 
     bool next() override { return statement_.step(); }
 
-    [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const override {
-        return statement_.integer_or_null(column);
+    [[nodiscard]] bool is_null(int column) const override { return statement_.is_null(column); }
+
+    [[nodiscard]] std::int64_t integer(int column) const override {
+        return statement_.integer(column);
     }
 
     [[nodiscard]] std::string_view bytes(int column) const override {
@@ -176,7 +178,7 @@ std::unique_ptr<event_cursor> events_with_prefix(connection& db, const std::stri
     );
     return std::make_unique<paged_events>(db, [names](read_request& request) {
         if (!names->next()) return false;
-        request.stream = names->bytes(0);
+        request.stream = names->get<std::string_view>();
         request.after = 0;
         request.includes_kept = true;
         return true;

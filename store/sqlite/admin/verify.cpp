@@ -1,8 +1,8 @@
 #include "store/sqlite/admin/verify.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
+#include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/schema/migrate.hpp"
-#include "store/sqlite/staging.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
@@ -14,6 +14,15 @@
 namespace streamld::store::sqlite {
 
 namespace {
+
+struct verified_entry {
+    std::int64_t stream_id = 0;
+    offset_t after = 0;
+    offset_t through = 0;
+    offset_t horizon = 0;
+    std::int64_t position = 0;
+    std::int64_t previous_position = 0;
+};
 
 class verification {
 public:
@@ -88,11 +97,11 @@ private:
             SELECT name, quote(name) FROM main.sqlite_schema WHERE type = 'table'
             UNION ALL
             SELECT 'sqlite_schema', quote('sqlite_schema'))");
-        while (tables.step())
-            if (const auto reason = check_integrity(std::string(tables.bytes(1))); !reason.empty())
-                report_.unchecked_tables.push_back(
-                    std::string(tables.bytes(0)) + " (" + reason + ")"
-                );
+        while (tables.step()) {
+            const auto [name, quoted] = tables.get<std::string, std::string>();
+            if (const auto reason = check_integrity(quoted); !reason.empty())
+                report_.unchecked_tables.push_back(name + " (" + reason + ")");
+        }
     }
 
     /// Returns SQLite's message if the check needs something that only the application defines.
@@ -103,7 +112,8 @@ private:
         try {
             statement check(db_, "PRAGMA main." + pragma + "(" + limit_or_table + ")");
             while (check.step())
-                if (check.bytes(0) != "ok") faults.emplace_back(check.bytes(0));
+                if (const auto line = check.get<std::string>(); line != "ok")
+                    faults.push_back(line);
         } catch (const storage_fault&) {
             if ((sqlite3_errcode(db_.raw()) & 0xFF) == SQLITE_ERROR)
                 return sqlite3_errmsg(db_.raw());
@@ -122,7 +132,7 @@ private:
         statement streams(db_, "SELECT name FROM streamld_stream ORDER BY id");
         std::int64_t last_id = std::numeric_limits<std::int64_t>::min(); // Of the streams so far.
         while (streams.step()) {
-            const auto found = find_stream(db_, std::string(streams.bytes(0)));
+            const auto found = find_stream(db_, streams.get<std::string>());
             if (!found) throw storage_fault(errc::corrupt, "the index of stream names is damaged");
             const stream_row& stream = *found;
             refuse_strays(last_id, packed_id(stream.id, 0));
@@ -149,29 +159,27 @@ private:
     }
 
     std::int64_t count_events(const stream_row& stream) {
-        statement query(db_, "SELECT count(*) FROM streamld_event WHERE id > ?1 AND id <= ?2");
-        query.bind(1, packed_id(stream.id, stream.info.bounds.horizon))
-            .bind(2, packed_id(stream.id, stream.info.bounds.head));
-        query.step();
-        return query.integer(0);
+        constexpr const char* sql =
+            "SELECT count(*) FROM streamld_event WHERE id > ?1 AND id <= ?2";
+        const stream_bounds& bounds = stream.info.bounds;
+        return *db_.integer(sql, stream.event_id(bounds.horizon), stream.event_id(bounds.head));
     }
 
     offset_t first_missing(const stream_row& stream) {
-        statement query(
-            db_, "SELECT id FROM streamld_event WHERE id > ?1 AND id <= ?2 ORDER BY id"
-        );
-        query.bind(1, packed_id(stream.id, stream.info.bounds.horizon))
-            .bind(2, packed_id(stream.id, stream.info.bounds.head));
-        offset_t next = stream.info.bounds.horizon + 1;
-        while (query.step() && offset_of(query.integer(0)) == next)
+        constexpr const char* sql =
+            "SELECT id FROM streamld_event WHERE id > ?1 AND id <= ?2 ORDER BY id";
+        const stream_bounds& bounds = stream.info.bounds;
+        const auto row =
+            db_.query(sql, stream.event_id(bounds.horizon), stream.event_id(bounds.head));
+        offset_t next = bounds.horizon + 1;
+        while (row->step() && offset_of(row->get<std::int64_t>()) == next)
             ++next;
         return next;
     }
 
     bool has_events(std::int64_t after, std::int64_t through) {
-        statement query(db_, "SELECT 1 FROM streamld_event WHERE id > ?1 AND id <= ?2 LIMIT 1");
-        query.bind(1, after).bind(2, through);
-        return query.step();
+        constexpr const char* sql = "SELECT 1 FROM streamld_event WHERE id > ?1 AND id <= ?2";
+        return db_.integer(sql, after, through).has_value();
     }
 
     /// A condition for SQL: this is not the id of a deleted stream whose rows are still to go.
@@ -214,19 +222,20 @@ private:
         std::map<std::int64_t, std::int64_t> last_positions;
         // By the stream's id; -1 behind a hole or a repeat.
         std::map<std::int64_t, offset_t> reached;
-        statement rows(db_, untrimmed_entries);
-        while (rows.step()) {
-            offset_t& last = reached.try_emplace(rows.integer(0), rows.integer(3)).first->second;
-            const auto previous = std::exchange(last_positions[rows.integer(0)], rows.integer(4));
-            const bool is_linked = is_format_1() || previous == 0 || previous == rows.integer(5);
-            last = is_linked && last == rows.integer(1) ? rows.integer(2) : -1;
+        for (statement rows(db_, untrimmed_entries); rows.step();) {
+            const auto entry = rows.get<verified_entry>();
+            offset_t& last = reached.try_emplace(entry.stream_id, entry.horizon).first->second;
+            const auto previous = std::exchange(last_positions[entry.stream_id], entry.position);
+            const bool is_linked =
+                is_format_1() || previous == 0 || previous == entry.previous_position;
+            last = is_linked && last == entry.after ? entry.through : -1;
         }
         statement streams(db_, "SELECT name, id, head FROM streamld_stream WHERE head > horizon");
         while (streams.step()) {
-            if (reached[streams.integer(1)] == streams.integer(2)) continue;
+            const auto [name, id, head] = streams.get<std::string, std::int64_t, offset_t>();
+            if (reached[id] == head) continue;
             report_.add_fault(
-                "stream '" + std::string(streams.bytes(0)) +
-                "': the journal does not list each of its events exactly once"
+                "stream '" + name + "': the journal does not list each of its events exactly once"
             );
         }
     }
@@ -234,7 +243,7 @@ private:
     void blame(const char* streams, const char* fault) {
         statement query(db_, streams);
         while (query.step())
-            report_.add_fault("stream '" + std::string(query.bytes(0)) + "': " + fault);
+            report_.add_fault("stream '" + query.get<std::string>() + "': " + fault);
     }
 
     void check_consumers() {
@@ -246,10 +255,8 @@ private:
             "WHERE c.saved NOT BETWEEN 0 AND s.head"
         );
         while (query.step()) {
-            consumer_offset consumer;
-            consumer.consumer = query.bytes(0);
-            consumer.offset = query.integer(1);
-            report_.add_wrong_offset(std::string(query.bytes(2)), consumer);
+            const auto [consumer, stream] = query.get<consumer_offset, std::string>();
+            report_.add_wrong_offset(stream, consumer);
         }
     }
 

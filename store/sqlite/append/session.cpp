@@ -64,9 +64,19 @@ std::unique_ptr<job<write_transaction>> session::next(deadline_t until) {
     return step;
 }
 
-session::ending session::asked_ending() {
-    const std::lock_guard lock(mutex_);
-    return steps_.empty() ? ending_ : ending::none;
+session::ending session::run_steps(write_transaction& tx, const std::function<void()>& meanwhile) {
+    for (;;) {
+        const auto now = std::chrono::steady_clock::now();
+        if (now >= deadline_) throw transaction_too_late();
+        const auto until = std::min(deadline_, now + std::chrono::milliseconds(20));
+        if (const auto step = next(until)) step->run(tx);
+        if (fault_) std::rethrow_exception(fault_);
+        if (!tx.is_in_transaction())
+            throw error(errc::statement, "a statement ended the transaction");
+        meanwhile();
+        const std::lock_guard lock(mutex_);
+        if (steps_.empty() && ending_ != ending::none) return ending_;
+    }
 }
 
 void session::close(std::exception_ptr fault) noexcept {

@@ -60,18 +60,17 @@ public:
 
     [[nodiscard]] deadline_t deadline() const noexcept { return deadline_; }
 
-    /// The next step, or null at `until` or when an end was asked for.
-    std::unique_ptr<job<write_transaction>> next(deadline_t until);
-
-    [[nodiscard]] ending asked_ending();
-
-    [[nodiscard]] std::exception_ptr fault() const noexcept { return fault_; }
+    /// Runs the steps until the caller asks for an end, and returns that. Calls `meanwhile` at
+    /// least every 20 ms. Throws if the deadline passes, or if the transaction cannot continue.
+    ending run_steps(write_transaction& tx, const std::function<void()>& meanwhile);
 
     /// No further step is taken; waiting ones and the end asked for get `fault` (null: the commit's
     /// success).
     void close(std::exception_ptr fault) noexcept;
 
 private:
+    /// The next step, or null at `until` or when an end was asked for.
+    std::unique_ptr<job<write_transaction>> next(deadline_t until);
     void push(std::unique_ptr<job<write_transaction>> step);
 
     const deadline_t deadline_;

@@ -1,6 +1,7 @@
+#include "store/sqlite/append/staging_merge.hpp"
+
 #include "store/sqlite/append/event_inserter.hpp"
 #include "store/sqlite/read/page_builder.hpp"
-#include "store/sqlite/staging.hpp"
 
 #include <algorithm>
 
@@ -10,25 +11,6 @@ namespace {
 
 /// Deleting this many staged rows counts as merging one event.
 constexpr std::int64_t deletions_per_merge = 4;
-
-/// Calls `visit` with the row of each staged event after `after`, from newest to oldest.
-template <class Visit>
-void walk_staged(connection& db, const stream_row& stream, offset_t after, Visit visit) {
-    constexpr const char* sql = R"(
-        SELECT id, created_at, millisecond, is_snapshot, 1, content_type, key, attributes, payload,
-            previous_slot, token, fingerprint, first
-        FROM streamld_staged_event
-        WHERE slot = ?1)";
-    after = std::max(after, stream.merged_head());
-    std::int64_t slot = stream.last_staged;
-    for (offset_t offset = stream.info.bounds.head; offset > after; --offset) {
-        const auto row = db.query(sql, slot);
-        if (!row->step() || row->integer(0) != stream.event_id(offset))
-            throw storage_fault(errc::corrupt, "a staged event is missing");
-        slot = row->integer(9);
-        visit(*row);
-    }
-}
 
 void insert_from_staging(connection& db, const stream_row& stream) {
     // The walk finds the rows from newest to oldest, but pages fill better in ascending order.
@@ -46,18 +28,6 @@ void insert_from_staging(connection& db, const stream_row& stream) {
 }
 
 } // namespace
-
-event_page
-staged_events(connection& db, const stream_row& stream, offset_t after, offset_t through) {
-    event_page page;
-    if (through <= stream.merged_head()) return page;
-    page_builder build(page);
-    walk_staged(db, stream, after, [&](const statement& row) {
-        if (offset_of(row.integer(0)) <= through) build.add(row);
-    });
-    std::reverse(page.events.begin(), page.events.end());
-    return page;
-}
 
 std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream) {
     std::vector<std::size_t> hashes;
@@ -102,21 +72,21 @@ std::optional<std::int64_t> drain_staging(
     std::int64_t drained = newest;
     std::optional<std::int64_t> oldest;
     for (const auto row = db.query(front, std::min(excess_end, budget_end)); row->step();) {
-        const std::int64_t slot = row->integer(0);
+        const auto [slot, created_at, previous_slot, id] =
+            row->get<std::int64_t, std::int64_t, std::int64_t, std::int64_t>();
         // The age is negative if the clock was set back.
-        const bool is_due =
-            slot < excess_end || std::abs(now - row->integer(1)) >= staged_seconds_max;
+        const bool is_due = slot < excess_end || std::abs(now - created_at) >= staged_seconds_max;
         if (!is_due || slot >= budget_end) {
             drained = slot - 1;
-            oldest = row->integer(1);
+            oldest = created_at;
             break;
         }
-        if (row->integer(2) != 0) continue;
-        const auto stream =
-            db.query(owner, row->integer(3) >> offset_bits, offset_of(row->integer(3)));
+        if (previous_slot != 0) continue;
+        const auto stream = db.query(owner, id >> offset_bits, offset_of(id));
         if (!stream->step()) continue;
-        budget_end -= stream->integer(1) * deletions_per_merge;
-        merge(std::string(stream->bytes(0)));
+        const auto [name, staged_count] = stream->get<std::string, std::int64_t>();
+        budget_end -= staged_count * deletions_per_merge;
+        merge(name);
     }
     if (drained >= first) db.run("DELETE FROM streamld_staged_event WHERE slot <= ?1", drained);
     return oldest;

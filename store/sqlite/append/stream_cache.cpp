@@ -1,7 +1,7 @@
 #include "store/sqlite/append/stream_cache.hpp"
 
+#include "store/sqlite/append/staging_merge.hpp"
 #include "store/sqlite/capture/state.hpp"
-#include "store/sqlite/staging.hpp"
 
 #include <algorithm>
 
@@ -88,7 +88,7 @@ void stream_cache::load_key_filter(cached_stream& stream) {
     const auto row =
         db_.query("SELECT token FROM streamld_idempotency WHERE stream = ?1", stream.row.id);
     while (row->step())
-        filter->add(std::hash<std::string_view>()(row->bytes(0)));
+        filter->add(std::hash<std::string_view>()(row->get<std::string_view>()));
     stream.all_keys = std::move(filter);
 }
 

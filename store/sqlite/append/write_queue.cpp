@@ -10,6 +10,22 @@ constexpr std::chrono::milliseconds late_interval{20};
 
 } // namespace
 
+std::pair<std::size_t, std::size_t> apply_group(const write_group& members, write_transaction& tx) {
+    const auto now = std::chrono::steady_clock::now();
+    std::pair<std::size_t, std::size_t> size;
+    for (pending_write* const member : members) {
+        member->deadline() > now ? member->apply(tx) : member->expire();
+        size = {size.first + member->events(), size.second + member->bytes()};
+    }
+    return size;
+}
+
+void settle_group(const write_group& members, const std::exception_ptr& fault) noexcept {
+    const answers_together batch;
+    for (pending_write* const member : members)
+        member->settle(fault);
+}
+
 // ---------------------------------------------------------------- any thread
 
 // Even a write over the limit of bytes may wait if it waits alone.
@@ -139,8 +155,7 @@ void write_queue::refuse_late() {
         std::erase(sessions_, nullptr);
     }
     const auto fault = std::make_exception_ptr(too_late());
-    for (const auto& next : late_writes)
-        next->settle(fault);
+    settle_group(late_writes, fault);
     for (const auto& own : late_sessions)
         own->entered.fail(fault);
 }

@@ -89,6 +89,12 @@ private:
 
 using write_group = std::vector<pending_write*>;
 
+/// Applies the writes whose deadline has not passed. Returns the events and the bytes of all.
+std::pair<std::size_t, std::size_t> apply_group(const write_group& members, write_transaction& tx);
+
+/// Answers the waiters. `fault` is null if the group has committed.
+void settle_group(const write_group& members, const std::exception_ptr& fault) noexcept;
+
 class write_queue {
 public:
     explicit write_queue(const open_options& limits) noexcept : limits_(limits) {}

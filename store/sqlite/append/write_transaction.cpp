@@ -1,11 +1,11 @@
 #include "store/sqlite/append/write_transaction.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/file/callers_statement.hpp"
 #include "store/sqlite/file/wal_vfs.hpp"
 #include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/schema/schema.hpp"
-#include "store/sqlite/staging.hpp"
 
 #include <sqlite3.h>
 
@@ -23,19 +23,14 @@ write_transaction::write_transaction(
     const database_settings& settings,
     patience how_long,
     restore_detector& restores,
-    sweep_plan& plan
+    std::set<std::int64_t>& unswept
 )
-    : settings_(settings), restores_(restores), plan_(plan),
-      db_(open_connection(settings, false, std::move(how_long))), streams_(*db_),
-      sweeper_(*db_, plan.streams) {
+    : settings_(settings), restores_(restores), unswept_(unswept),
+      db_(open_connection(settings, false, std::move(how_long))), streams_(*db_) {
     sqlite3_wal_hook(db_->raw(), &write_transaction::on_wal, this);
     // After a page split, SQLite's commit visits every cached page, so a small cache is faster. A
     // large transaction can still keep 16 MB in memory.
     db_->execute("PRAGMA cache_size = -4000; PRAGMA cache_spill = 4000");
-    if (stored_format(*db_) != current_format) return;
-    sweeper_.find_work();
-    schedule_drain(db_->integer("SELECT created_at FROM streamld_staged_event ORDER BY slot LIMIT 1"
-    ));
 }
 
 int write_transaction::on_wal(void* self, sqlite3* /*db*/, const char* /*name*/, int pages) {
@@ -61,7 +56,6 @@ bool write_transaction::begin() {
         data_version_ = version;
     }
     if (is_restored) restores_.report_renewal(*db_);
-    sweeper_.find_work();
     return true;
 }
 
@@ -111,27 +105,24 @@ void write_transaction::record_newest_publish() const {
     restores_.remember(std::move(newest));
 }
 
-void write_transaction::commit() {
+void write_transaction::flush() {
     streams_.flush();
-    if (streams_.has_staged() && !plan_.drain_at) schedule_drain(now());
-    if (has_run_users_write_) {
-        drop_temporary_objects(*db_);
-        sweeper_.find_work();
-    }
+    if (has_run_users_write_) drop_temporary_objects(*db_);
+}
+
+void write_transaction::commit() {
     // Without the cache, record_newest_publish() cannot tell the restore detector about this
     // commit.
     std::optional<newest_publish> newest;
     if (has_user_triggers_ == true) newest = find_newest_publish(*db_);
     commit_buffered(*db_);
     if (newest) restores_.remember(std::move(*newest));
-    sweeper_.committed();
 }
 
 bool write_transaction::roll_back() noexcept {
     streams_.clear();
     news_.clear();
     has_user_triggers_.reset();
-    sweeper_.rolled_back();
     return db_->roll_back();
 }
 
@@ -139,44 +130,22 @@ std::optional<std::int64_t> write_transaction::change() const noexcept {
     return changes() == 0 || has_run_users_write_ ? std::nullopt : streams_.last_change();
 }
 
-void write_transaction::sweep(sweep_piece piece) {
-    const auto merge = [this](const std::string& name) {
-        bypass_cache_for_user_triggers();
-        streams_.merge(existing(name));
-    };
-    // The drain must be faster than the publishers, and it both merges and deletes each row.
-    if (plan_.drain_at) schedule_drain(drain_staging(*db_, piece.rows * 3 / 2, now(), merge));
-    // The new rows reuse the pages that the drain has freed, which this commit writes anyway.
-    streams_.flush();
-    sweeper_.sweep(piece, now());
+void write_transaction::note_users_write() {
+    streams_.clear();
+    has_run_users_write_ = true;
+    has_user_triggers_.reset();
 }
 
-// The extra second leaves the work to the group commits of a busy gateway, if there is one.
-void write_transaction::schedule_drain(std::optional<std::int64_t> oldest_staged_at) {
-    plan_.drain_at.reset();
-    if (!oldest_staged_at) return;
-    const std::int64_t age = std::abs(std::time(nullptr) - *oldest_staged_at);
-    const std::chrono::seconds wait(std::max<std::int64_t>(staged_seconds_max + 1 - age, 0));
-    plan_.drain_at = std::chrono::steady_clock::now() + wait;
+cached_stream& write_transaction::existing(const std::string& stream) {
+    cached_stream* found = streams_.find(stream);
+    if (found == nullptr) throw unknown_stream();
+    return *found;
 }
 
-std::vector<tx_handle::sql_row> write_transaction::execute(
-    const std::string& sql, const std::vector<tx_handle::sql_value>& parameters
-) {
-    streams_.flush(); // The statement can read our tables, or publish through the views.
-    const auto note_write = [this] {
-        streams_.clear();
-        has_run_users_write_ = true;
-        has_user_triggers_.reset();
-    };
-    try {
-        auto result = run_callers_statement(*db_, sql, parameters);
-        if (result.may_have_written) note_write();
-        return std::move(result.rows);
-    } catch (...) {
-        note_write(); // With OR FAIL, a failed statement keeps its earlier changes.
-        throw;
-    }
+cached_stream& write_transaction::flushed(const std::string& stream) {
+    cached_stream& found = existing(stream);
+    if (!found.pending.empty()) streams_.flush();
+    return found;
 }
 
 } // namespace streamld::store::sqlite

@@ -22,10 +22,10 @@ std::vector<written_column> written_columns(connection& db, const std::string& t
         FROM pragma_table_xinfo(?1))";
     std::vector<written_column> columns;
     for (const auto row = db.query(sql, table); row->step();) {
-        std::string value = "NEW." + sql_identifier(row->bytes(0));
-        if (!row->is_null(2))
-            value.insert(0, "coalesce(").append(", ").append(row->bytes(2)) += ')';
-        columns.push_back({std::string(row->bytes(0)), value, row->integer(1) != 0});
+        const auto [name, is_generated, fallback] = row->get<std::string, bool, std::string>();
+        const std::string value = "NEW." + sql_identifier(name);
+        const auto stored = fallback.empty() ? value : "coalesce(" + value + ", " + fallback + ')';
+        columns.push_back({name, stored, is_generated});
     }
     return columns;
 }
@@ -51,15 +51,16 @@ std::string index_conflict_sql(
     // The index of a constraint has no statement, and only plain columns.
     constexpr const char* find_statement =
         "SELECT sql FROM sqlite_schema WHERE type = 'index' AND name = ?1";
-    auto index = parse_index_definition(db.text(find_statement, name).value_or(""));
+    auto index = parse_index_definition(db.first<std::string>(find_statement, name).value_or(""));
     std::vector<std::string> collations;
     constexpr const char* list_terms = "SELECT name, coll FROM pragma_index_xinfo(?1) WHERE key";
     for (const auto row = db.query(list_terms, name); row->step();) {
-        collations.push_back(sql_identifier(row->bytes(1)));
-        if (row->is_null(0)) continue;
+        const auto [column, collation] = row->get<std::optional<std::string>, std::string>();
+        collations.push_back(sql_identifier(collation));
+        if (!column) continue;
         index.terms.resize(std::max(index.terms.size(), collations.size()));
-        index.terms[collations.size() - 1] = sql_identifier(row->bytes(0));
-        index.words.emplace_back(row->bytes(0));
+        index.terms[collations.size() - 1] = sql_identifier(*column);
+        index.words.push_back(*column);
     }
     std::vector<std::string> conditions;
     for (std::size_t at = 0; at < collations.size(); ++at)
@@ -81,9 +82,9 @@ std::vector<std::string> conflict_conditions(connection& db, const std::string& 
         FROM pragma_index_list(?1)
         WHERE "unique"
         ORDER BY name)";
-    for (const auto row = db.query(sql, table); row->step();) {
-        conditions.push_back(index_conflict_sql(db, std::string(row->bytes(0)), columns));
-        if (row->integer(1) != 0) conditions.emplace_back("t._rowid_ = NEW._rowid_");
+    for (const auto& [index, has_rowid] : db.all<std::tuple<std::string, bool>>(sql, table)) {
+        conditions.push_back(index_conflict_sql(db, index, columns));
+        if (has_rowid) conditions.emplace_back("t._rowid_ = NEW._rowid_");
     }
     return conditions;
 }

@@ -5,9 +5,8 @@
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
 #include "store/sqlite/capture/state.hpp"
-#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/free_pages.hpp"
-#include "store/sqlite/retention/sweeper.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 #include "store/sqlite/schema/schema.hpp"
 
 #include <sqlite3.h>
@@ -47,16 +46,19 @@ public:
             FROM pragma_table_list(?1))";
         const auto row = db_.query(sql, name);
         if (name.empty() || !row->step()) return std::nullopt;
-        source_table table{.is_ordinary = row->integer(1) != 0};
-        table.name = table.plain_name = row->bytes(0);
+        source_table table;
+        std::tie(table.name, table.is_ordinary) = row->get<std::string, bool>();
+        table.plain_name = table.name;
         if (!table.is_ordinary) return table;
-        table.columns = names("SELECT name FROM pragma_table_xinfo(?1)", name);
-        table.key = names("SELECT name FROM pragma_table_xinfo(?1) WHERE pk ORDER BY pk", name);
+        table.columns = db_.all<std::string>("SELECT name FROM pragma_table_xinfo(?1)", name);
+        table.key = db_.all<std::string>(
+            "SELECT name FROM pragma_table_xinfo(?1) WHERE pk ORDER BY pk", name
+        );
         constexpr const char* list_triggers = R"(
             SELECT sql
             FROM sqlite_schema
             WHERE tbl_name = ?1 AND name GLOB 'streamld_capture_*_insert' AND name NOT GLOB '*_before_insert')";
-        table.trigger_sql = names(list_triggers, table.name);
+        table.trigger_sql = db_.all<std::string>(list_triggers, table.name);
         return table;
     }
 
@@ -74,11 +76,7 @@ public:
             FROM (SELECT 1)
             LEFT JOIN streamld_stream AS s ON s.name >= ?1 AND s.name < ?2
             LEFT JOIN streamld_rule AS r ON r.is_prefix = ?3 AND r.name = ?1)";
-        const std::string high = streams.high();
-        const auto row = db_.query(sql, streams.low, high, std::int64_t{streams.is_prefix ? 1 : 0});
-        row->step();
-        const auto flag = [&row](int column) { return row->integer(column) != 0; };
-        return {flag(0), flag(1), flag(2), flag(3), flag(4), flag(5), flag(6)};
+        return db_.all<target_stream>(sql, streams.low, streams.high(), streams.is_prefix).at(0);
     }
 
     std::vector<capture_record> read_records() override { return read_capture_records(db_); }
@@ -97,7 +95,7 @@ public:
             WHERE stream >= ?1 AND stream < ?2 AND NOT deleted
             ORDER BY created_at DESC, sequence DESC
             LIMIT 1)";
-        return db_.text(sql, streams.low, streams.high()).value_or("");
+        return db_.first<std::string>(sql, streams.low, streams.high()).value_or("");
     }
 
     std::int64_t count_rows(const capture_plan& plan) override {
@@ -110,7 +108,7 @@ public:
         if (depth == comparison_depth::values) require_readable(plan);
         statement row(db_, capture_script(db_, plan, depth).fill("{comparison}"));
         row.step();
-        return {row.integer(0), row.integer(1), row.integer(2), row.integer(3), row.integer(4)};
+        return row.get<row_comparison>();
     }
 
     std::vector<column_match> match_columns(
@@ -203,13 +201,6 @@ public:
     void erase_remnants(const stream_range&) override { erase_free_pages(db_, options_.watch); }
 
 private:
-    std::vector<std::string> names(const char* sql, const std::string& parameter) {
-        std::vector<std::string> found;
-        for (const auto row = db_.query(sql, parameter); row->step();)
-            found.emplace_back(row->bytes(0));
-        return found;
-    }
-
     /// Triggers that a rebuild has restored would keep publishing a replaced column.
     void drop_restored_triggers(const std::string& stream) {
         constexpr const char* sql = R"(
@@ -219,7 +210,7 @@ private:
             JOIN sqlite_schema AS g ON g.type = 'trigger' AND instr(g.name, c.name) = 1
             WHERE stream = ?1 AND s.is_recreated)";
         if (generation() != capture_generation::current) return;
-        for (const std::string& name : names(sql, stream))
+        for (const std::string& name : db_.all<std::string>(sql, stream))
             db_.execute(("DROP TRIGGER " + sql_identifier(name)).c_str());
     }
 

@@ -61,7 +61,7 @@ std::string same_key_sql(connection& db, const source_table& table, const std::s
         WHERE l.origin = 'pk' AND x.name = ?2)";
     std::vector<std::string> conditions;
     for (const std::string& column : table.key) {
-        const auto collation = db.text(find_collation, table.name, column);
+        const auto collation = db.first<std::string>(find_collation, table.name, column);
         conditions.push_back(fill_template(
             collation ? "t.{column} = {row}.{column} COLLATE {collation} AND quote(t.{column}) = "
                         "quote({row}.{column})"

@@ -97,7 +97,7 @@ void trace_record(connection& db, const std::vector<std::string>& row, capture_r
     const auto key =
         db.query("SELECT name FROM pragma_table_xinfo(?1) WHERE pk ORDER BY pk", record.table);
     for (std::size_t at = 0; at < record.key.size() && key->step(); ++at)
-        record.present_names[record.key[at]] = key->bytes(0);
+        record.present_names[record.key[at]] = key->get<std::string>();
 }
 
 } // namespace
@@ -124,8 +124,9 @@ std::string read_capture_stamp(connection& db) {
     constexpr const char* describe_stale =
         "SELECT group_concat(stream || problem || is_repairing) FROM streamld_capture_stale";
     if (!db.has_table("streamld_capture")) return {};
-    std::string stamp = db.text(describe_streams).value_or("");
-    if (db.has_table("streamld_capture_stale")) stamp += db.text(describe_stale).value_or("");
+    std::string stamp = db.first<std::string>(describe_streams).value_or("");
+    if (db.has_table("streamld_capture_stale"))
+        stamp += db.first<std::string>(describe_stale).value_or("");
     return stamp;
 }
 
@@ -163,7 +164,8 @@ std::vector<capture_record> read_capture_records(connection& db) {
         "SELECT conditions FROM streamld_capture_condition WHERE stream = ?1";
     for (capture_record& record : records)
         record.conditions =
-            conditions_from_json(db.text(find_conditions, record.stream).value_or(""));
+            conditions_from_json(db.first<std::string>(find_conditions, record.stream).value_or("")
+            );
     return records;
 }
 
@@ -173,7 +175,7 @@ std::optional<std::string> find_owning_capture(connection& db, const std::string
         FROM streamld_capture
         WHERE iif(definition IS NULL, instr(?1, substr(stream, 1, instr(stream, '{') - 1)) = 1, stream = ?1))";
     if (!db.has_table("streamld_capture")) return std::nullopt;
-    return db.text(sql, stream);
+    return db.first<std::string>(sql, stream);
 }
 
 void record_stream_problem(connection& db, const std::string& capture, const std::string& code) {

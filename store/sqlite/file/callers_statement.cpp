@@ -137,18 +137,12 @@ bool has_temporary_triggers(connection& db) {
 
 void drop_temporary_objects(connection& db) {
     // Virtual tables (rootpage 0) before the tables that they keep their content in.
-    statement query(
-        db,
+    constexpr const char* sql =
         "SELECT 'DROP ' || type || ' IF EXISTS temp.\"' || replace(name, '\"', '\"\"') || '\"' "
         "FROM sqlite_temp_schema "
         "WHERE type IN ('trigger', 'view', 'table') AND name NOT GLOB 'sqlite_*' "
-        "ORDER BY type = 'table', rootpage"
-    );
-    std::vector<std::string> drops;
-    while (query.step())
-        drops.emplace_back(query.bytes(0));
-    query.reset();
-    for (const std::string& drop : drops)
+        "ORDER BY type = 'table', rootpage";
+    for (const std::string& drop : db.all<std::string>(sql))
         db.execute(drop.c_str());
 }
 

@@ -2,7 +2,6 @@
 
 #include "store/sqlite/file/log_pages.hpp"
 #include "store/sqlite/file/statistics.hpp"
-#include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
 

@@ -117,6 +117,11 @@ void statement::reset() noexcept {
     sqlite3_reset(raw_);
 }
 
+void statement::require_columns(int count) const {
+    if (count != sqlite3_column_count(raw_))
+        throw error(errc::foreign, "a statement's columns do not match its row type");
+}
+
 bool statement::is_null(int column) const noexcept {
     return sqlite3_column_type(raw_, column) == SQLITE_NULL;
 }

@@ -4,6 +4,7 @@
 // itself.
 
 #include "store/common/failure_cause.hpp"
+#include "store/common/row_mapping.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -16,6 +17,7 @@
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 struct sqlite3;
 struct sqlite3_stmt;
@@ -74,6 +76,17 @@ public:
     /// Gives up the row and the locks a row holds; bindings stay until they are bound anew.
     void reset() noexcept;
 
+    /// Returns the current row as a row type; see row_mapping.hpp. Its views are valid until the
+    /// next step. Throws errc::foreign if the number of columns differs.
+    template <class First, class... Rest>
+    [[nodiscard]] row_of<First, Rest...> get() const {
+        row_of<First, Rest...> row{};
+        require_columns(read_columns(*this, row));
+        return row;
+    }
+
+    // These read by column number. The lint of layers allows that only for tuned code.
+
     [[nodiscard]] bool is_null(int column) const noexcept;
     [[nodiscard]] bool is_text(int column) const noexcept;
     [[nodiscard]] std::int64_t integer(int column) const noexcept;
@@ -98,6 +111,7 @@ private:
     }
 
     void check(int result) const;
+    void require_columns(int count) const;
 
     sqlite3_stmt* raw_ = nullptr;
     connection* owner_ = nullptr;
@@ -161,18 +175,26 @@ public:
         return changes();
     }
 
-    /// These return the first value of a cached statement, or nothing for NULL or no row.
+    /// These return the rows of a cached statement. `Row` must contain no views.
+    template <class Row, class... Values>
+    std::vector<Row> all(const char* sql, const Values&... values) {
+        std::vector<Row> rows;
+        for (const row_scope row = query(sql, values...); row->step();)
+            rows.push_back(row->get<Row>());
+        return rows;
+    }
+
+    template <class Row, class... Values>
+    std::optional<Row> first(const char* sql, const Values&... values) {
+        const row_scope row = query(sql, values...);
+        return row->step() ? row->get<std::optional<Row>>() : std::nullopt;
+    }
+
+    /// Like first(), it returns nothing for NULL or no row. It ignores further columns.
     template <class... Values>
     std::optional<std::int64_t> integer(const char* sql, const Values&... values) {
         const auto row = query(sql, values...);
         return row->step() ? row->integer_or_null(0) : std::nullopt;
-    }
-
-    template <class... Values>
-    std::optional<std::string> text(const char* sql, const Values&... values) {
-        const auto row = query(sql, values...);
-        if (!row->step() || row->is_null(0)) return std::nullopt;
-        return std::string(row->bytes(0));
     }
 
     /// These do not cache their statements.

@@ -1,10 +1,7 @@
 #pragma once
-// What the engine may know about its files without opening them: sizes and identity by stat(), the
-// kind of file system by statfs(). (Closing any other descriptor of a database file would drop
-// SQLite's locks.) And the one way in: prepare_database() checks that a file is ours to use, and
-// brings its schema up to date.
+// Opens the engine's connections. The size of a file comes from stat(), because closing any other
+// descriptor of a database file would drop SQLite's locks.
 
-#include "store/options.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 #include <cstdint>
@@ -31,15 +28,7 @@ open_connection(const database_settings& settings, bool is_reader);
 [[nodiscard]] std::unique_ptr<connection>
 open_connection(const database_settings& settings, bool is_reader, patience how_long);
 
-/// Refuses a place where no store can be: a network file system, a missing folder, one where this
-/// user may not write. Looks at names and rights alone.
-void require_fit_place(const std::string& path);
-
-/// Refuses a database that this program cannot work in. Changes nothing.
-void require_fit_database(connection& db, const std::string& path);
-
-/// Opens or creates, checks, migrates. Throws store::error with a detail for the operator.
-[[nodiscard]] database_settings
-prepare_database(const std::string& path, const open_options& options);
+/// Makes a small write, to test that writing works or to add a commit to the log.
+void write_probe(connection& db);
 
 } // namespace streamld::store::sqlite

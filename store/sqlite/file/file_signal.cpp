@@ -71,20 +71,19 @@ void file_signal::wait_exactly() noexcept {
     ::prctl(PR_SET_TIMERSLACK, 1000UL); // Nanoseconds.
 }
 
-file_signal::reason file_signal::wait(std::chrono::microseconds at_most) {
+bool file_signal::wait(std::chrono::microseconds at_most) {
     const auto until = std::chrono::steady_clock::now() + at_most;
     for (;;) {
         const auto left =
             std::chrono::ceil<std::chrono::microseconds>(until - std::chrono::steady_clock::now());
-        if (left.count() <= 0) return reason::timeout;
+        if (left.count() <= 0) return false;
         std::array<pollfd, 2> waits{pollfd{poke_, POLLIN, 0}, pollfd{notify_, POLLIN, 0}};
         timespec limit{};
         limit.tv_sec = left.count() / 1'000'000;
         limit.tv_nsec = (left.count() % 1'000'000) * 1'000;
         if (::ppoll(waits.data(), waits.size(), &limit, nullptr) <= 0) continue;
         const bool is_ours = (waits[1].revents & POLLIN) != 0 && read_events();
-        if ((waits[0].revents & POLLIN) != 0 && take_poke()) return reason::poked;
-        if (is_ours) return reason::written;
+        if (((waits[0].revents & POLLIN) != 0 && take_poke()) || is_ours) return true;
     }
 }
 
@@ -113,11 +112,11 @@ file_signal::~file_signal() = default;
 
 void file_signal::wait_exactly() noexcept {}
 
-file_signal::reason file_signal::wait(std::chrono::microseconds at_most) {
+bool file_signal::wait(std::chrono::microseconds at_most) {
     std::unique_lock lock(mutex_);
     const bool is_poked = changed_.wait_for(lock, at_most, [this] { return is_poked_; });
     is_poked_ = false;
-    return is_poked ? reason::poked : reason::timeout;
+    return is_poked;
 }
 
 void file_signal::wait_for_poke(std::chrono::milliseconds at_most) noexcept {

@@ -15,8 +15,6 @@ namespace streamld::store::sqlite {
 
 class file_signal {
 public:
-    enum class reason { timeout, written, poked };
-
     /// Watches `path`-wal, and the names of both files in their directory.
     explicit file_signal(const std::string& path);
     file_signal(const file_signal&) = delete;
@@ -30,8 +28,8 @@ public:
     /// From now on this thread's waits are not prolonged to save wake-ups (50 us by default).
     static void wait_exactly() noexcept;
 
-    /// One thread.
-    reason wait(std::chrono::microseconds at_most);
+    /// Returns false at the timeout. One thread.
+    bool wait(std::chrono::microseconds at_most);
 
     /// The same thread: returns early where it was poked. What is written meanwhile wakes nobody.
     void wait_for_poke(std::chrono::milliseconds at_most) noexcept;

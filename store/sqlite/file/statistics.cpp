@@ -16,7 +16,7 @@ std::string statistics_deletions(connection& db) {
         db, "SELECT name FROM sqlite_schema WHERE name IN ('sqlite_stat1', 'sqlite_stat4')"
     );
     while (tables.step()) {
-        const auto rows = "FROM " + std::string(tables.bytes(0)) + " WHERE tbl GLOB 'streamld_*'";
+        const auto rows = "FROM " + tables.get<std::string>() + " WHERE tbl GLOB 'streamld_*'";
         if (db.integer_of("SELECT 1 " + rows) != 0) deletions += "DELETE " + rows + ";";
     }
     return deletions;

@@ -40,9 +40,7 @@ std::optional<position_range> next_deletion_run(connection& db, std::int64_t aft
         WHERE key > printf('deletion_run.%019d', ?1) AND key < 'deletion_run/'
         ORDER BY key
         LIMIT 1)";
-    const auto row = db.query(sql, after);
-    if (!row->step()) return std::nullopt;
-    return position_range{row->integer(0), row->integer(1)};
+    return db.first<position_range>(sql, after);
 }
 
 // The scan includes run_rows_min more rows on each side, because the range can be very short.
@@ -57,9 +55,10 @@ void record_deletion_runs(connection& db, position_range range) {
     std::int64_t run_rows = 0;
     std::int64_t margin = run_rows_min;
     for (const auto row = db.query(later_rows, scanned.after); margin > 0 && row->step();) {
-        scanned.through = row->integer(0);
+        const auto [position, is_deletion] = row->get<std::int64_t, bool>();
+        scanned.through = position;
         if (scanned.through > range.through) --margin;
-        run_rows = row->integer(1) != 0 ? run_rows + 1 : 0;
+        run_rows = is_deletion ? run_rows + 1 : 0;
         if (run_rows == 0) run_after = scanned.through;
         if (run_rows == run_rows_min) runs.push_back({run_after});
         if (run_rows >= run_rows_min) runs.back().through = scanned.through;

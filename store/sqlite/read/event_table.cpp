@@ -152,7 +152,7 @@ payload_sizes(connection& db, const stream_row& stream, offset_t after, offset_t
     if (after >= through) return sizes;
     const auto row = query_sizes(db, stream.event_id(after), stream.event_id(through));
     while (row->step())
-        sizes.push_back(static_cast<std::uint32_t>(row->integer(1)));
+        sizes.push_back(std::get<1>(row->get<std::int64_t, std::uint32_t>()));
     const event_page staged = staged_events(db, stream, after, through);
     for (const event_view& event : staged.events)
         sizes.push_back(static_cast<std::uint32_t>(event.payload.size()));
@@ -216,6 +216,18 @@ std::optional<offset_t> newest_snapshot(
     const auto id =
         key.empty() ? db.integer(any, first, last) : db.integer(of_key, first, last, key);
     return id ? std::optional(offset_of(*id)) : std::nullopt;
+}
+
+event_page
+staged_events(connection& db, const stream_row& stream, offset_t after, offset_t through) {
+    event_page page;
+    if (through <= stream.merged_head()) return page;
+    page_builder build(page);
+    walk_staged(db, stream, after, [&](const statement& row) {
+        if (offset_of(row.integer(0)) <= through) build.add(row);
+    });
+    std::reverse(page.events.begin(), page.events.end());
+    return page;
 }
 
 } // namespace streamld::store::sqlite

@@ -39,4 +39,9 @@ newest_snapshot(connection& db, const stream_row& stream, offset_t through, cons
 /// Selects the id and the payload size of the unstaged events in a range of ids.
 [[nodiscard]] row_scope query_sizes(connection& db, std::int64_t after, std::int64_t through);
 
+/// The stream's staged events in the given range, in ascending order.
+[[nodiscard]] event_page staged_events(
+    connection& db, const stream_row& stream, offset_t after, offset_t through = offset_max
+);
+
 } // namespace streamld::store::sqlite

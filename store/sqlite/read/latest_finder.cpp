@@ -1,7 +1,6 @@
 #include "store/sqlite/read/latest_finder.hpp"
 
 #include "store/sqlite/read/event_table.hpp"
-#include "store/sqlite/staging.hpp"
 
 #include <algorithm>
 #include <unordered_set>

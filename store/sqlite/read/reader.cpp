@@ -2,6 +2,7 @@
 
 #include "store/common/refusals.hpp"
 #include "store/sqlite/capture/state.hpp"
+#include "store/sqlite/consumer_table.hpp"
 #include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/read/latest_finder.hpp"
 #include "store/sqlite/rule_tables.hpp"
@@ -93,9 +94,7 @@ reader::find_publish(const std::string& stream, const std::string& key) {
         WHERE stream = ?1 AND token = ?2)";
     const stream_row found = find(stream);
     if (!found.info.bounds.exists) return std::nullopt;
-    const auto row = db_->query(sql, found.id, key);
-    if (!row->step()) return std::nullopt;
-    return recorded_publish{row->integer(0), row->integer(1), std::string(row->bytes(2))};
+    return db_->first<recorded_publish>(sql, found.id, key);
 }
 
 described_stream
@@ -187,25 +186,6 @@ offset_t reader::saved_offset(const std::string& stream, const std::string& cons
 
 std::vector<consumer_offset> reader::consumers(const std::string& stream) {
     return list_consumers(*db_, id_of(stream));
-}
-
-std::vector<consumer_progress> reader::consumers_by_lag(std::size_t limit) {
-    constexpr const char* sql = R"(
-        SELECT s.name, c.name, c.saved, s.head, s.horizon
-        FROM streamld_consumer AS c
-        JOIN streamld_stream AS s ON s.id = c.stream
-        ORDER BY s.head - c.saved DESC, s.name, c.name
-        LIMIT ?1)";
-    std::vector<consumer_progress> found;
-    for (const auto row = database().query(sql, limit); row->step();)
-        found.push_back({
-            .stream = std::string(row->bytes(0)),
-            .consumer = std::string(row->bytes(1)),
-            .offset = row->integer(2),
-            .head = row->integer(3),
-            .horizon = row->integer(4),
-        });
-    return found;
 }
 
 } // namespace streamld::store::sqlite

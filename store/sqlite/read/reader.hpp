@@ -37,7 +37,6 @@ public:
     std::vector<offset_t> deleted_heads(const std::vector<std::string>& names);
     offset_t saved_offset(const std::string& stream, const std::string& consumer);
     std::vector<consumer_offset> consumers(const std::string& stream);
-    std::vector<consumer_progress> consumers_by_lag(std::size_t limit);
 
     /// The connection, for a read that can reveal any commit.
     connection& database();

@@ -1,44 +1,96 @@
 #include "store/sqlite/retention/expiry_table.hpp"
 
-#include "store/common/expiry_batch.hpp"
+#include "store/common/copy_marks.hpp"
+#include "store/sqlite/append/publish.hpp"
+#include "store/sqlite/read/event_table.hpp"
 
 #include <algorithm>
 #include <chrono>
 
 namespace streamld::store::sqlite {
 
-void save_expiry(connection& db, const expiry_row& row) {
-    constexpr const char* sql = R"(
-        INSERT OR REPLACE INTO streamld_key_expiry (stream, key, sequence, expires_at, owner)
-        VALUES (?1, ?2, ?3, ?4, nullif(?5, 0)))";
-    db.run(sql, row.stream_id, row.key, row.offset, row.expires_at, row.owner);
+namespace {
+
+struct due_expiry {
+    std::string stream; // Empty if the stream has been deleted.
+    std::string key;
+    offset_t offset = 0;
+};
+
+// A write would promote a mirror's copy, which gets its tombstones and its end from upstream.
+cached_stream* find_expirable(write_transaction& tx, const std::string& name) {
+    cached_stream* const stream = tx.streams().find(name);
+    if (stream == nullptr || stream->is_closed()) return nullptr;
+    return find_attribute(tx.database(), stream->row.id, mirrored_attribute) ? nullptr : stream;
 }
 
-void renew_expiry(connection& db, const lease_request& lease, std::int64_t now) {
+expiry_outcome publish_expired(write_transaction& tx, expiry_batch batch) {
+    const expiry_batch& kept = tx.keep(std::move(batch));
+    for (const auto& [name, publish] : kept.publishes) {
+        append_events(tx, publish);
+        if (publish.request.closes) mark_abandoned(tx.database(), tx.existing(name).row);
+    }
+    return kept.outcome;
+}
+
+} // namespace
+
+void lease_stream(write_transaction& tx, const lease_request& request) {
+    const cached_stream* const found = tx.streams().find(request.stream);
+    const std::int64_t id =
+        (found == nullptr ? tx.streams().create(request.stream) : *found).row.id;
+    save_expiry(tx.database(), {id, {}, 0, tx.now_ms() + request.remaining.count(), request.owner});
+}
+
+void renew_leases(write_transaction& tx, const std::vector<lease_request>& requests) {
     constexpr const char* sql = R"(
         UPDATE streamld_key_expiry
         SET expires_at = ?4
         WHERE stream = (SELECT id FROM streamld_stream WHERE name = ?1) AND key = ?2
             AND (owner = ?3 OR key = '' AND expires_at < ?4))";
-    db.run(sql, lease.stream, lease.key, lease.owner, now + lease.remaining.count());
+    for (const lease_request& lease : requests)
+        tx.database().run(
+            sql, lease.stream, lease.key, lease.owner, tx.now_ms() + lease.remaining.count()
+        );
+}
+
+expiry_outcome expire_due(write_transaction& tx, std::size_t limit) {
+    constexpr const char* sql = R"(
+        DELETE FROM streamld_key_expiry
+        WHERE (stream, key) IN (
+            SELECT stream, key FROM streamld_key_expiry WHERE expires_at <= ?1 ORDER BY expires_at LIMIT ?2)
+        RETURNING (SELECT name FROM streamld_stream WHERE id = stream), key, sequence)";
+    expiry_batch batch;
+    for (const due_expiry& due : tx.database().all<due_expiry>(sql, tx.now_ms(), limit)) {
+        ++batch.outcome.processed;
+        cached_stream* const stream = find_expirable(tx, due.stream);
+        if (stream == nullptr) continue;
+        tx.streams().merge(*stream);
+        const stream_row& row = stream->row;
+        if (due.key.empty() ||
+            !newest_of_key(
+                tx.database(), due.key, row.event_id(due.offset), row.event_id(stream->head())
+            ))
+            batch.add(due.stream, due.key);
+    }
+    return publish_expired(tx, std::move(batch));
+}
+
+bool abandon_stream(write_transaction& tx, const stream_info& expected) {
+    const cached_stream* const stream = find_expirable(tx, expected.stream);
+    if (stream == nullptr || stream->head() != expected.bounds.head ||
+        stream->row.info.bounds.epoch != expected.bounds.epoch)
+        return false;
+    expiry_batch batch;
+    batch.add(expected.stream, {});
+    publish_expired(tx, std::move(batch));
+    return true;
 }
 
 bool has_due_expiry(connection& db) {
     const std::int64_t now =
         std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
     return db.integer("SELECT 1 FROM streamld_key_expiry WHERE expires_at <= ?1", now).has_value();
-}
-
-std::vector<due_expiry> take_due_expiries(connection& db, std::int64_t now, std::size_t limit) {
-    constexpr const char* sql = R"(
-        DELETE FROM streamld_key_expiry
-        WHERE (stream, key) IN (
-            SELECT stream, key FROM streamld_key_expiry WHERE expires_at <= ?1 ORDER BY expires_at LIMIT ?2)
-        RETURNING (SELECT name FROM streamld_stream WHERE id = stream), key, sequence)";
-    std::vector<due_expiry> due;
-    for (const auto row = db.query(sql, now, limit); row->step();)
-        due.push_back({std::string(row->bytes(0)), std::string(row->bytes(1)), row->integer(2)});
-    return due;
 }
 
 void delete_superseded_expiries(

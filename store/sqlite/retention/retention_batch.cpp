@@ -1,127 +1,45 @@
 #include "store/sqlite/retention/retention_batch.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/sqlite/capture/state.hpp"
-#include "store/sqlite/read/event_table.hpp"
-#include "store/sqlite/rule_tables.hpp"
-#include "store/sqlite/staging.hpp"
+#include "store/sqlite/consumer_table.hpp"
+#include "store/sqlite/retention/expiry_table.hpp"
+#include "store/sqlite/retention/sweeper.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace streamld::store::sqlite {
 
 namespace {
 
-void find_old_events(
-    connection& db,
-    const stream_row& stream,
-    const ruled_stream& wanted,
-    std::int64_t cutoff,
-    retention_state& state
-) {
-    constexpr const char* sql = R"(
-        SELECT id
-        FROM streamld_event
-        WHERE id > ?1 AND id <= ?2 AND (created_at * 1000 + millisecond >= ?3 OR id - ?1 > ?4)
-        ORDER BY id
-        LIMIT 1)";
-    const offset_t head = stream.info.bounds.head;
-    const offset_t after = std::clamp(wanted.old_through, stream.info.bounds.horizon, head);
-    const auto id =
-        db.integer(sql, stream.event_id(after), stream.event_id(head), cutoff, wanted.age_scan_max);
-    state.old_through = id ? offset_of(*id) - 1 : head;
-    if (!id) {
-        const event_page staged = staged_events(db, stream, after);
-        const auto next = std::ranges::find_if(staged.events, [&](const event_view& event) {
-            return event.created_at_ms() >= cutoff || event.offset - after > wanted.age_scan_max;
-        });
-        if (next == staged.events.end()) return;
-        state.old_through = next->offset - 1;
-    }
-    state.next_event_at = time_of_event(db, stream, state.old_through + 1);
+std::vector<consumer_offset>
+consumers_below(connection& db, const stream_row& stream, offset_t offset) {
+    auto consumers = list_consumers(db, stream.id);
+    std::erase_if(consumers, [offset](const consumer_offset& one) { return one.offset >= offset; });
+    return consumers;
 }
 
-void find_oldest_tombstone(connection& db, const stream_row& stream, retention_state& state) {
-    constexpr const char* sql = R"(
-        SELECT id
-        FROM streamld_event
-        WHERE content_type = 'application/vnd.streamld.tombstone+json'
-            AND id >> 40 = ?1 >> 40 AND id > ?1 AND id <= ?2
-        ORDER BY id
-        LIMIT 1)";
-    const stream_bounds& bounds = stream.info.bounds;
-    const auto after = std::max(bounds.floor(), bounds.purged_through);
-    if (const auto id = db.integer(sql, stream.event_id(after), stream.event_id(bounds.head))) {
-        state.tombstone = offset_of(*id);
-    } else {
-        const event_page staged = staged_events(db, stream, 0);
-        const auto found =
-            std::ranges::find(staged.events, tombstone_content_type, &event_view::content_type);
-        if (found == staged.events.end()) return;
-        state.tombstone = found->offset;
-    }
-    state.tombstone_at = time_of_event(db, stream, state.tombstone);
-}
-
-/// A capture always needs its single stream, but that of a tenant only while it has rows.
-bool is_needed_by_capture(connection& db, const stream_row& stream) {
-    constexpr const char* find_row = R"(
-        SELECT 1
-        FROM streamld_event AS e
-        WHERE id > ?1 AND id <= ?2 AND key IS NOT NULL AND content_type IS NULL
-            AND NOT EXISTS (SELECT 1 FROM streamld_event AS n WHERE n.id >> 40 = ?1 >> 40 AND n.key = e.key AND n.id > e.id)
-        ORDER BY id DESC)";
-    const stream_bounds& bounds = stream.info.bounds;
-    const auto capture = find_owning_capture(db, stream.info.stream);
-    return capture &&
-           (capture == stream.info.stream ||
-            db.integer(find_row, stream.event_id(bounds.floor()), stream.event_id(bounds.head)));
-}
-
-retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::int64_t now) {
-    const auto stream = find_stream(db, wanted.name);
-    if (!stream) return {.info = {.stream = wanted.name}};
-    const retention_rule& rule = wanted.rule;
-    retention_state state{stream->info, find_rule(db, wanted.name)};
-    if (rule.age) find_old_events(db, *stream, wanted, now - *rule.age * 1000, state);
-    state.is_protected = !find_meta(db, protected_stream_prefix + wanted.name).empty();
-    if (rule.keep_latest) find_oldest_tombstone(db, *stream, state);
-    if (rule.guard_consumers)
-        for (const consumer_offset& consumer : list_consumers(db, stream->id))
-            state.handled_through = std::min(state.handled_through, consumer.offset);
-    if (rule.keep_from_snapshot)
-        if (const auto snapshot = newest_snapshot(db, *stream, state.info.bounds.head, {}))
-            state.before_snapshot = *snapshot - 1;
-    if (rule.expire_after)
-        if (const auto text = find_attribute(db, stream->id, occupied_attribute))
-            std::from_chars(text->data(), text->data() + text->size(), state.occupied_at);
-    state.is_needed_by_capture =
-        may_have_expired(rule, state.info, now) && is_needed_by_capture(db, *stream);
-    return state;
-}
-
-void apply_action(
-    write_transaction& transaction, const retention_action& action, retention_result& result
-) {
+void apply_action(write_transaction& tx, const retention_action& action, retention_result& result) {
     const std::string& name = action.expected.stream;
     const stream_bounds& expected = action.expected.bounds;
-    const auto id = transaction.find_id(name, expected.epoch);
-    result.is_skipped = !id;
-    if (!id) return;
+    const cached_stream* const found = tx.streams().find(name);
+    result.is_skipped = found == nullptr || found->row.info.bounds.epoch != expected.epoch;
+    if (result.is_skipped) return;
     if (action.occupied_at)
         save_attributes(
-            transaction.database(), *id, {{occupied_attribute, std::to_string(*action.occupied_at)}}
+            tx.database(),
+            found->row.id,
+            {{occupied_attribute, std::to_string(*action.occupied_at)}}
         );
-    if (action.closes) result.is_closed = transaction.abandon(action.expected);
+    if (action.closes) result.is_closed = abandon_stream(tx, action.expected);
     if (action.trim) {
-        const auto outcome = transaction.trim(*action.trim);
+        const auto outcome = trim_stream(tx, *action.trim);
         result.removed_events = outcome.removed;
         result.horizon = outcome.info.bounds.horizon;
     }
     if (action.deletes) {
         const auto deleted =
-            transaction.delete_stream({name, expected.head, expected.epoch, action.guards_deletion}
-            );
+            remove_stream(tx, {name, expected.head, expected.epoch, action.guards_deletion});
         result.removed_events = deleted.bounds.head - deleted.bounds.horizon;
         result.is_deleted = true;
     }
@@ -129,31 +47,59 @@ void apply_action(
 
 } // namespace
 
-std::vector<retention_state>
-inspect_streams(connection& db, const std::vector<ruled_stream>& streams, std::int64_t now) {
-    std::vector<retention_state> states;
-    states.reserve(streams.size());
-    for (const ruled_stream& stream : streams)
-        states.push_back(inspect_stream(db, stream, now));
-    return states;
+trim_outcome trim_stream(write_transaction& tx, const trim_request& request) {
+    cached_stream& stream = tx.flushed(request.stream);
+    stream_bounds& bounds = stream.row.info.bounds;
+    if (request.expected_head && *request.expected_head != bounds.head)
+        throw another_head(bounds.head);
+    if (request.through > stream.row.merged_head()) tx.streams().merge(stream);
+    const stream_bounds trimmed = bounds_after_trim(tx.database(), stream.row, request, tx.now());
+    trim_outcome outcome{.removed = trimmed.horizon - bounds.horizon, .info = stream.row.info};
+    outcome.info.bounds = trimmed;
+    outcome.consumers_behind = consumers_below(tx.database(), stream.row, trimmed.horizon);
+    if (request.dry_run) return outcome;
+    if (request.guard_consumers && !outcome.consumers_behind.empty())
+        throw consumers_behind(bounds.head);
+    if (outcome.removed == 0 && trimmed.floor() == bounds.floor() &&
+        trimmed.purged_through == bounds.purged_through)
+        return outcome;
+    delete_superseded_expiries(tx.database(), stream.row, request);
+    if (trimmed.floor() > bounds.floor()) // A template has too many streams to inspect.
+        if (const auto capture = find_owning_capture(tx.database(), request.stream))
+            record_stream_problem(tx.database(), *capture, "rows-trimmed");
+    bounds = trimmed;
+    save_horizon(tx.database(), stream.row);
+    tx.unswept().insert(stream.row.id);
+    return outcome;
 }
 
-size_lists read_size_lists(connection& db, const std::vector<size_request>& ranges) {
-    size_lists lists;
-    for (const size_request& range : ranges) {
-        auto& sizes = lists.emplace_back();
-        if (const auto stream = find_stream(db, range.stream))
-            sizes = payload_sizes(db, *stream, range.after, range.through);
-    }
-    return lists;
+trim_outcome trim_and_request_sweep(write_transaction& tx, const trim_request& request) {
+    trim_outcome outcome = trim_stream(tx, request);
+    const std::int64_t id = tx.existing(request.stream).row.id;
+    if (!request.dry_run && tx.unswept().contains(id)) request_sweep(tx.database(), id);
+    return outcome;
+}
+
+stream_info remove_stream(write_transaction& tx, const delete_request& request) {
+    const stream_row& stream = tx.flushed(request.stream).row;
+    const offset_t head = stream.info.bounds.head;
+    if (!request.expected_epoch.empty() && request.expected_epoch != stream.info.bounds.epoch)
+        throw another_epoch(head);
+    if (request.expected_head && *request.expected_head != head) throw another_head(head);
+    if (request.guard_consumers && !consumers_below(tx.database(), stream, head).empty())
+        throw consumers_behind(head);
+    tx.streams().delete_stream(request.stream);
+    tx.unswept().insert(stream.id);
+    tx.news().add_deletion(request.stream, head);
+    return stream.info;
 }
 
 std::vector<retention_result>
-apply_retention(write_transaction& transaction, const std::vector<retention_action>& actions) {
+apply_retention(write_transaction& tx, const std::vector<retention_action>& actions) {
     std::vector<retention_result> results;
     for (const retention_action& action : actions) {
         try {
-            apply_action(transaction, action, results.emplace_back());
+            apply_action(tx, action, results.emplace_back());
         } catch (const error& fault) {
             if (fault.which() != errc::precondition && fault.which() != errc::consumers_behind)
                 throw;

@@ -1,18 +1,19 @@
 #pragma once
-// The batch operations of store/retention_store.hpp. The functions run in the caller's transaction,
-// on the connection's thread.
+// Trims and deletions, alone or in a batch. They hide rows, which the sweeper deletes later.
 
 #include "store/retention_store.hpp"
 #include "store/sqlite/append/write_transaction.hpp"
 
 namespace streamld::store::sqlite {
 
-[[nodiscard]] std::vector<retention_state>
-inspect_streams(connection& db, const std::vector<ruled_stream>& streams, std::int64_t now);
+trim_outcome trim_stream(write_transaction& tx, const trim_request& request);
 
-[[nodiscard]] size_lists read_size_lists(connection& db, const std::vector<size_request>& ranges);
+/// For a caller that may end before the sweep does; see request_sweep().
+trim_outcome trim_and_request_sweep(write_transaction& tx, const trim_request& request);
+
+stream_info remove_stream(write_transaction& tx, const delete_request& request);
 
 std::vector<retention_result>
-apply_retention(write_transaction& transaction, const std::vector<retention_action>& actions);
+apply_retention(write_transaction& tx, const std::vector<retention_action>& actions);
 
 } // namespace streamld::store::sqlite

@@ -42,6 +42,12 @@ public:
     void note_alone(int wal_pages, moment now) noexcept;
     void note_failure(moment now) noexcept;
 
+    /// After a failure that will not pass by itself. A new connection finds the work again.
+    void forget_work() noexcept {
+        streams.clear();
+        drain_at.reset();
+    }
+
 private:
     void note_backlog(moment now) noexcept;
 

@@ -1,8 +1,9 @@
 #include "store/sqlite/retention/sweeper.hpp"
 
+#include "store/sqlite/append/staging_merge.hpp"
 #include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/read/journal_table.hpp"
-#include "store/sqlite/staging.hpp"
+#include "store/sqlite/schema/schema.hpp"
 
 #include <algorithm>
 #include <array>
@@ -49,21 +50,6 @@ void request_run_search(connection& db) {
     db.run(sql, run_search_finished);
 }
 
-void request_sweep(connection& db, std::int64_t stream_id) {
-    db.run("INSERT OR IGNORE INTO streamld_meta VALUES ('sweep.' || ?1, ?1)", stream_id);
-}
-
-std::vector<std::int64_t> requested_sweeps(connection& db) {
-    constexpr const char* sql = R"(
-        SELECT value FROM streamld_meta WHERE key > 'sweep.' AND key < 'sweep/'
-        UNION ALL
-        SELECT id FROM streamld_spare_id WHERE is_swept = 0)";
-    std::vector<std::int64_t> ids;
-    for (const auto row = db.query(sql); row->step();)
-        ids.push_back(row->integer(0));
-    return ids;
-}
-
 stream_bounds bounds_after_trim(
     connection& db, const stream_row& stream, const trim_request& request, std::int64_t now
 ) {
@@ -78,10 +64,21 @@ stream_bounds bounds_after_trim(
     const std::int64_t first = stream.event_id(std::max(floor, bounds.purged_through));
     const std::int64_t last = stream.event_id(bounds.horizon);
     const auto row = db.query(tombstones_in_range, first, last, purged_tombstones_max);
-    while (row->step() && row->integer(1) <= now - request.tombstone_age)
-        if (!row->is_null(2) && !newest_of_key(db, row->bytes(2), row->integer(0), last))
-            bounds.purged_through = offset_of(row->integer(0));
+    while (row->step()) {
+        const auto [id, created_at, key] =
+            row->get<std::int64_t, std::int64_t, std::optional<std::string_view>>();
+        if (created_at > now - request.tombstone_age) break;
+        if (key && !newest_of_key(db, *key, id, last)) bounds.purged_through = offset_of(id);
+    }
     return bounds;
+}
+
+sweeper::sweeper(write_transaction& tx, sweep_plan& plan) : tx_(tx), plan_(plan) {
+    if (stored_format(db_) != current_format) return;
+    find_work();
+    constexpr const char* oldest =
+        "SELECT created_at FROM streamld_staged_event ORDER BY slot LIMIT 1";
+    schedule_drain(db_.integer(oldest));
 }
 
 void sweeper::find_work() {
@@ -96,7 +93,7 @@ void sweeper::find_work() {
     const auto since = std::exchange(examined_change_, newest_change(db_));
     const auto row = since ? db_.query(changed.c_str(), since) : db_.query(all.c_str());
     while (row->step())
-        streams_.insert(row->integer(0));
+        streams_.insert(row->get<std::int64_t>());
     for (const std::int64_t id : requested_sweeps(db_))
         streams_.insert(id);
     if (saved_position(db_, "run_search") != run_search_finished &&
@@ -104,7 +101,33 @@ void sweeper::find_work() {
         streams_.insert(run_search_id);
 }
 
-void sweeper::sweep(sweep_piece piece, std::int64_t now) {
+void sweeper::sweep(sweep_piece piece) {
+    const auto merge = [this](const std::string& name) {
+        tx_.bypass_cache_for_user_triggers();
+        tx_.streams().merge(tx_.existing(name));
+    };
+    // The drain must be faster than the publishers, and it both merges and deletes each row.
+    if (plan_.drain_at) schedule_drain(drain_staging(db_, piece.rows * 3 / 2, tx_.now(), merge));
+    // The new rows reuse the pages that the drain has freed, which this commit writes anyway.
+    tx_.streams().flush();
+    delete_hidden_rows(piece, tx_.now());
+}
+
+void sweeper::before_commit() {
+    if (tx_.streams().has_staged() && !plan_.drain_at) schedule_drain(tx_.now());
+    if (tx_.has_run_users_write()) find_work();
+}
+
+// The extra second leaves the work to the group commits of a busy gateway, if there is one.
+void sweeper::schedule_drain(std::optional<std::int64_t> oldest_staged_at) {
+    plan_.drain_at.reset();
+    if (!oldest_staged_at) return;
+    const std::int64_t age = std::abs(std::time(nullptr) - *oldest_staged_at);
+    const std::chrono::seconds wait(std::max<std::int64_t>(staged_seconds_max + 1 - age, 0));
+    plan_.drain_at = std::chrono::steady_clock::now() + wait;
+}
+
+void sweeper::delete_hidden_rows(sweep_piece piece, std::int64_t now) {
     left_ = piece;
     keys_left_ = piece.rows;
     auto turns = std::min(std::ssize(streams_), static_cast<std::ptrdiff_t>(piece.rows));
@@ -164,7 +187,8 @@ bool sweeper::search_runs() {
 
 bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
     constexpr const char* bounds = R"(
-        SELECT coalesce(kept_after, horizon), compacted_through, horizon, purged_through
+        SELECT coalesce(kept_after, horizon), max(coalesce(kept_after, horizon), coalesce(compacted_through, 0)),
+            horizon, purged_through
         FROM streamld_stream
         WHERE id = ?1)";
     // Younger keys follow the older ones, so it is enough to examine the first ?4.
@@ -183,10 +207,8 @@ bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
     // The row is read each time, because another gateway may have given the id to a new stream.
     const auto row = db_.query(bounds, id);
     if (!row->step()) return sweep_deleted(id);
-    const offset_t floor = row->integer(0);
-    const offset_t compacted = std::max(floor, row->integer(1));
-    const offset_t horizon = row->integer(2);
-    const offset_t purged = row->integer(3);
+    const auto [floor, compacted, horizon, purged] =
+        row->get<offset_t, offset_t, offset_t, offset_t>();
     row->reset();
     keys_left_ -= db_.run(delete_keys, id, horizon, now - idempotency_seconds, keys_left_);
     // A tombstone must outlive the older events of its key, or one of them would reappear.
@@ -221,8 +243,9 @@ bool sweeper::sweep_deleted(std::int64_t id) {
 offset_t sweeper::take_events(std::int64_t id, offset_t after, offset_t through) {
     const auto row = query_sizes(db_, packed_id(id, after), packed_id(id, through));
     for (; row->step(); --left_.rows) {
-        if (left_.rows <= 0 || left_.bytes <= 0) return offset_of(row->integer(0)) - 1;
-        left_.bytes -= row->integer(1);
+        const auto [event_id, bytes] = row->get<std::int64_t, std::int64_t>();
+        if (left_.rows <= 0 || left_.bytes <= 0) return offset_of(event_id) - 1;
+        left_.bytes -= bytes;
     }
     return through;
 }

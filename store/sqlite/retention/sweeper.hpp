@@ -1,23 +1,26 @@
 #pragma once
 // Deletes, in small batches, the rows that trims, compaction and deletions have hidden. It frees
-// the id of a deleted stream after its last row. It runs in the writer's transactions.
+// the id of a deleted stream after its last row. It also drains the staging table. It runs in the
+// writer's transactions, when the sweep_plan says so.
 
+#include "store/sqlite/append/write_transaction.hpp"
 #include "store/sqlite/retention/sweep_plan.hpp"
-#include "store/sqlite/stream_table.hpp"
 
 namespace streamld::store::sqlite {
 
 class sweeper {
 public:
-    /// `streams` has the ids of the streams with hidden rows. It outlives the connection.
-    sweeper(connection& db, std::set<std::int64_t>& streams) noexcept
-        : db_(db), streams_(streams) {}
+    /// The plan outlives the connection. This adds the work that an earlier run has left.
+    sweeper(write_transaction& tx, sweep_plan& plan);
 
     /// Adds the streams that an earlier run or another program has left unfinished.
     void find_work();
 
-    /// Visits the streams in turn. `now` is in seconds since 1970.
-    void sweep(sweep_piece piece, std::int64_t now);
+    /// Merges staged events and deletes hidden rows. No other write may follow in the transaction.
+    void sweep(sweep_piece piece);
+
+    /// Plans the work that the transaction has caused. It must be flushed.
+    void before_commit();
 
     /// Only a commit removes the finished streams from the set.
     void committed() noexcept;
@@ -25,6 +28,10 @@ public:
     void rolled_back() noexcept { finished_.clear(); }
 
 private:
+    void schedule_drain(std::optional<std::int64_t> oldest_staged_at);
+    /// Visits the streams in turn. `now` is in seconds since 1970.
+    void delete_hidden_rows(sweep_piece piece, std::int64_t now);
+
     // These reduce the budgets, and return true if nothing is left to delete.
     bool sweep_stream(std::int64_t id, std::int64_t now);
     bool search_runs();
@@ -43,8 +50,10 @@ private:
     /// part.
     offset_t take_events(std::int64_t id, offset_t after, offset_t through);
 
-    connection& db_;
-    std::set<std::int64_t>& streams_;
+    write_transaction& tx_;
+    sweep_plan& plan_;
+    connection& db_ = tx_.database();
+    std::set<std::int64_t>& streams_ = plan_.streams;
     std::vector<std::int64_t> finished_;
     std::int64_t last_id_ = 0;
     std::optional<std::int64_t> examined_change_; // The newest change at the last find_work().
@@ -58,12 +67,6 @@ private:
 
 /// Makes a gateway search the journal for runs of deletions, from its newest row on.
 void request_run_search(connection& db);
-
-/// Lists the stream until it is swept, so that another process finishes if this one ends first.
-void request_sweep(connection& db, std::int64_t stream_id);
-
-/// Returns the ids of those streams, and of the deleted streams that still have rows.
-[[nodiscard]] std::vector<std::int64_t> requested_sweeps(connection& db);
 
 /// Returns a stream's bounds after a trim. None of the trimmed events may be staged.
 [[nodiscard]] stream_bounds bounds_after_trim(

@@ -1,5 +1,7 @@
 #include "store/sqlite/schema/application_objects.hpp"
 
+#include "store/sqlite/schema/schema.hpp"
+
 #include <sqlite3.h>
 
 #include <string_view>
@@ -40,11 +42,13 @@ public:
             sqlite3_create_collation(db, name, SQLITE_UTF8, nullptr, compare);
         });
         for (statement objects(source, select_schema_copy); objects.step();)
-            error_of(std::string(objects.bytes(0)));
+            error_of(objects.get<std::string>());
     }
 
     std::string view_error(std::string_view name) {
-        return error_of(*db_.text(R"(SELECT format('EXPLAIN SELECT * FROM "%w"', ?1))", name));
+        return error_of(
+            *db_.first<std::string>(R"(SELECT format('EXPLAIN SELECT * FROM "%w"', ?1))", name)
+        );
     }
 
     std::string trigger_errors(std::string_view table, const std::string& definition) {
@@ -53,7 +57,7 @@ public:
         std::string errors;
         try {
             for (const auto write = db_.query(select_writes, table); write->step();) {
-                const std::string error = error_of("EXPLAIN " + std::string(write->bytes(0)));
+                const std::string error = error_of("EXPLAIN " + write->get<std::string>());
                 if (!error.empty() && !error.starts_with("cannot modify")) errors += "; " + error;
             }
         } catch (const storage_fault&) {
@@ -90,11 +94,11 @@ std::map<std::string, std::string> find_broken_objects(connection& db) {
     schema_copy copy(db);
     std::map<std::string, std::string> broken;
     for (statement objects(db, select_application_objects); objects.step();) {
-        const std::string type(objects.bytes(0));
-        const std::string error =
-            type == "view" ? copy.view_error(objects.bytes(1))
-                           : copy.trigger_errors(objects.bytes(2), std::string(objects.bytes(3)));
-        if (!error.empty()) broken[type + ' ' + std::string(objects.bytes(1))] = error;
+        const auto object = objects.get<schema_object>();
+        const std::string error = object.type == "view"
+                                      ? copy.view_error(object.name)
+                                      : copy.trigger_errors(object.table, object.sql);
+        if (!error.empty()) broken[object.type + ' ' + object.name] = error;
     }
     return broken;
 }

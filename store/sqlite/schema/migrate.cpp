@@ -57,12 +57,11 @@ std::string select_converted(
     const bool exists = db.has_table(source.c_str());
     std::string sql;
     for (const auto row = target.query(columns, table); row->step();) {
-        const std::string name(row->bytes(0));
+        const auto [name, quoted, fallback] = row->get<std::string, std::string, std::string>();
         const char* const converted = exists ? converted_column(table, name) : nullptr;
         sql += sql.empty() ? "SELECT " : ", ";
-        sql += converted != nullptr ? converted
-                                    : row->bytes(db.integer(has_column, source, name) ? 1 : 2);
-        sql.append(" AS ").append(row->bytes(1));
+        const std::string& stored = db.integer(has_column, source, name) ? quoted : fallback;
+        sql += (converted != nullptr ? converted : stored) + " AS " + quoted;
     }
     return sql + (exists ? " FROM main." + source + " AS source" : " WHERE FALSE");
 }
@@ -192,7 +191,7 @@ private:
             if (find_object(reference_.objects, object.name) == nullptr &&
                 !obsolete.contains(object.name))
                 users_objects += object.sql + "\n;";
-            execute(*db_.text(
+            execute(*db_.first<std::string>(
                 R"(SELECT format('DROP %s IF EXISTS "%w"', ?1, ?2))", object.type, object.name
             ));
         }
@@ -206,7 +205,7 @@ private:
             FROM pragma_table_info(?2)
             WHERE name NOT IN (SELECT name FROM pragma_table_info(?1)) AND name <> 'changed')";
         const std::string source = old_name(table);
-        execute(db_.text(add_users_columns, table, source).value_or(""));
+        execute(db_.first<std::string>(add_users_columns, table, source).value_or(""));
         const std::string copy = "INTO " + table + " " + select_converted(db_, source, db_, table);
         if (table == "streamld_event")
             move_events(source, "INSERT " + copy);
@@ -234,9 +233,11 @@ private:
         statement remove(db_, "DELETE FROM " + source + " WHERE rowid <= ?1");
         for (;;) {
             std::optional<std::int64_t> last;
-            for (auto left = batch_bytes; left > 0 && sizes.step();
-                 left -= row_bytes + sizes.integer(1))
-                last = sizes.integer(0);
+            for (auto left = batch_bytes; left > 0 && sizes.step();) {
+                const auto [rowid, bytes] = sizes.get<std::int64_t, std::int64_t>();
+                last = rowid;
+                left -= row_bytes + bytes;
+            }
             sizes.reset();
             if (!last) return;
             copy(*last);

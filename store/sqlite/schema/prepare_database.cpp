@@ -1,10 +1,9 @@
-#include "store/sqlite/file/database_file.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
+
 #include "store/sqlite/file/file_rights.hpp"
 #include "store/sqlite/schema/migrate.hpp"
 
 #include <sqlite3.h>
-
-#include <sys/stat.h>
 
 #ifdef __linux__
 #include <sys/vfs.h>
@@ -124,12 +123,6 @@ bool is_in_format_1(const std::string& path, const patience& how_long) {
 
 } // namespace
 
-std::uint64_t file_size(const std::string& path) noexcept {
-    struct stat info {};
-
-    return ::stat(path.c_str(), &info) == 0 ? static_cast<std::uint64_t>(info.st_size) : 0;
-}
-
 void require_fit_place(const std::string& path) {
     refuse_network(path);
     const std::string obstacle = obstacle_at(path);
@@ -139,28 +132,6 @@ void require_fit_place(const std::string& path) {
 void require_fit_database(connection& db, const std::string& path) {
     refuse_read_only(db, path);
     refuse_other_encoding(db, path);
-}
-
-std::unique_ptr<connection> open_connection(const database_settings& settings, bool is_reader) {
-    patience how_long;
-    how_long.busy_timeout = settings.busy_timeout;
-    return open_connection(settings, is_reader, std::move(how_long));
-}
-
-std::unique_ptr<connection>
-open_connection(const database_settings& settings, bool is_reader, patience how_long) {
-    auto db = std::make_unique<connection>(settings.path, std::move(how_long), false);
-    // Checkpoints are the checkpointer's alone; on a writer's path they would make the publish
-    // latency's tail. Overwriting what is deleted (Debian's default) would write all trimmed events
-    // once more.
-    db->execute("PRAGMA synchronous = FULL;"
-                "PRAGMA wal_autocheckpoint = 0;"
-                "PRAGMA temp_store = MEMORY;"
-                "PRAGMA secure_delete = FAST;"
-                "PRAGMA cache_size = -16000");
-    db->execute(("PRAGMA journal_size_limit = " + std::to_string(settings.wal_bytes_kept)).c_str());
-    if (is_reader) db->execute("PRAGMA query_only = 1");
-    return db;
 }
 
 database_settings prepare_database(const std::string& path, const open_options& options) {

@@ -3,7 +3,6 @@
 #include "store/common/embedded_sql.hpp"
 #include "store/common/secret.hpp"
 #include "store/sqlite/file/statistics.hpp"
-#include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
 
@@ -39,10 +38,7 @@ std::vector<std::string> features_of(connection& db, const std::string& table) {
         JOIN pragma_index_info(l.name) AS i
         WHERE l."unique" AND NOT l.partial
         GROUP BY l.name)sql";
-    std::vector<std::string> features;
-    for (const auto row = db.query(sql, table); row->step();)
-        features.emplace_back(row->bytes(0));
-    return features;
+    return db.all<std::string>(sql, table);
 }
 
 /// Returns the first column or key that a table lacks, or an empty string.
@@ -102,7 +98,7 @@ std::string outdated_view(connection& db) {
         SELECT name
         FROM sqlite_schema
         WHERE type = 'view' AND name = 'streamld_retention' AND instr(sql, 'close_after') = 0)";
-    return db.text(sql).value_or("");
+    return db.first<std::string>(sql).value_or("");
 }
 
 reference_schema::reference_schema() {
@@ -111,34 +107,17 @@ reference_schema::reference_schema() {
 }
 
 std::vector<schema_object> schema_objects(connection& db) {
-    const auto row = db.query(R"(
+    return db.all<schema_object>(R"(
         SELECT type, name, lower(tbl_name), sql
         FROM sqlite_schema
         WHERE lower(tbl_name) GLOB 'streamld_*' AND sql IS NOT NULL
         ORDER BY rowid)");
-    const auto text = [&row](int column) { return std::string(row->bytes(column)); };
-    std::vector<schema_object> objects;
-    while (row->step())
-        objects.push_back({text(0), text(1), text(2), text(3)});
-    return objects;
 }
 
 const schema_object* find_object(const std::vector<schema_object>& objects, std::string_view name) {
     for (const schema_object& object : objects)
         if (object.name == name) return &object;
     return nullptr;
-}
-
-int stored_format(connection& db) {
-    db.run("SELECT 1 FROM sqlite_schema"); // Loads the current schema for has_table().
-    constexpr const char* recorded =
-        "SELECT value FROM main.streamld_meta WHERE key = 'schema_version'";
-    if (db.has_table("streamld_meta"))
-        if (const auto format = db.integer(recorded)) return static_cast<int>(*format);
-    // Tools that copy a schema omit that row. Only format 1 has this column.
-    constexpr const char* inferred =
-        "SELECT 1 FROM pragma_table_info('streamld_stream', 'main') WHERE name = 'changed'";
-    return db.integer(inferred) ? 1 : 0;
 }
 
 int supported_format(connection& db, const std::string& path) {

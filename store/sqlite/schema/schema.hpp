@@ -3,7 +3,7 @@
 // migration tool has left out. The format's number is in streamld_meta, because PRAGMA user_version
 // belongs to the application that shares the file. Runs on the connection's thread.
 
-#include "store/sqlite/file/connection.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <vector>
 
@@ -34,10 +34,7 @@ struct reference_schema {
     std::vector<schema_object> objects;
 };
 
-/// Returns 0 if the database has no store, or if the format is current but not recorded.
-[[nodiscard]] int stored_format(connection& db);
-
-/// The same, but throws errc::foreign if the format is newer than this program.
+/// Like stored_format(), but throws errc::foreign if the format is newer than this program.
 int supported_format(connection& db, const std::string& path);
 
 /// Throws errc::foreign if the store has data, which would mean that a missing table had some, too.

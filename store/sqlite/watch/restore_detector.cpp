@@ -37,7 +37,7 @@ newest_publish find_newest_publish(connection& db) {
     const auto row = db.query("SELECT max(change_number) FROM streamld_stream");
     row->step();
     const std::int64_t change = newest_change(db);
-    const auto streams = changed_streams(db, row->integer(0) - 1, 1);
+    const auto streams = changed_streams(db, row->get<std::int64_t>() - 1, 1);
     if (streams.empty()) return {change};
     const stream_info& info = streams.front().info;
     const std::int64_t created_at = time_of_event(db, streams.front(), info.bounds.head) / 1000;

@@ -1,20 +1,43 @@
 #pragma once
-// When the watcher looks again after a signal. Pure.
+// Decides what the watcher does next. Pure.
 //
-// The file is written before the commit is visible (between the two lies the other program's
-// fsync), so one look after the signal is not enough. Until a commit is seen, a look follows when a
-// sixteenth more time has passed since the signal, so that slow disks are served in proportion. Nor
-// may the looks end with the first commit seen: that may have been the one before, and the next
-// would be found by the fallback poll only.
+// Another program writes the file before its commit is visible, because its fsync lies in between.
+// One check after the signal is therefore not enough. Until a commit is found, the watcher checks
+// again whenever a sixteenth more time has passed, so that a slow disk gets a proportional delay.
+// It then continues at longer intervals, because the commit that it found may be an earlier one.
+
+#include "store/sqlite/watch/writer_state.hpp"
 
 #include <chrono>
-#include <optional>
 
 namespace streamld::store::sqlite {
 
-/// `since`: the time since the signal or, once `is_seen`, since its commit was seen. Nothing: wait
-/// for the next signal.
-[[nodiscard]] std::optional<std::chrono::microseconds>
-next_pause(std::chrono::microseconds since, bool is_seen) noexcept;
+struct watch_facts {
+    bool is_signaled = false;     // The file was written, or the writer has woken the watcher.
+    bool has_timed_out = false;   // The last wait has ended without a signal.
+    bool has_found_commit = true; // Since the last signal.
+    std::chrono::microseconds elapsed = std::chrono::hours(1); // Since that signal or that commit.
+    bool has_unreported = false;                               // The last check has found changes.
+    std::uint64_t transaction = 0; // The writer's transaction at that time.
+};
+
+struct watch_step {
+    enum action_kind {
+        check,           // Ask the database for changes.
+        report,          // Give the changes to the observer.
+        sleep,           // Ignore all signals, which the next wait must still see.
+        wait_for_writer, // Ignore writes to the file.
+        wait_for_signal,
+    };
+
+    action_kind action = check;
+    std::chrono::microseconds timeout{0};
+
+    friend bool operator==(const watch_step&, const watch_step&) = default;
+};
+
+[[nodiscard]] watch_step next_watch_step(
+    const watch_facts& facts, const writer_state& writer, std::chrono::microseconds poll_interval
+) noexcept;
 
 } // namespace streamld::store::sqlite

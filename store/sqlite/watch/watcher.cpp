@@ -2,10 +2,8 @@
 
 #include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/read/event_table.hpp"
-#include "store/sqlite/retention/sweeper.hpp"
 #include "store/sqlite/schema/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
-#include "store/sqlite/watch/watch_step.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -28,24 +26,12 @@ constexpr std::size_t page_bytes_max = std::size_t{256} << 10;
 
 } // namespace
 
-struct watcher::change {
-    store_observer::grown_stream stream;
-    std::int64_t number = 0;
-};
-
-watcher::watcher(
-    const database_settings& settings,
-    std::chrono::milliseconds poll_interval,
-    incident_list& incidents,
-    store_observer& observer,
-    held_files& files,
-    change_board& board
-)
-    : settings_(settings), poll_interval_(poll_interval), observer_(observer), files_(files),
-      board_(board), signal_(settings.path), incidents_(incidents) {
+watcher::watcher(engine_services& engine, std::chrono::milliseconds poll_interval)
+    : engine_(engine), poll_interval_(poll_interval), signal_(engine.settings.path) {
     open();
-    board_.raise_reported(newest_change(*db_));
-    board_.restores().remember(find_newest_publish(*db_));
+    const std::int64_t newest = newest_change(*db_);
+    engine_.writer.update([newest](writer_state& state) { state.reported = newest; });
+    engine_.restores.remember(find_newest_publish(*db_));
     check_periodically();
 }
 
@@ -61,72 +47,131 @@ void watcher::stop() {
 
 void watcher::start(std::function<void()> call_writer) {
     call_writer_ = std::move(call_writer);
-    thread_ = std::thread([this] { serve(); });
+    thread_ = std::thread([this] { run(); });
 }
 
 void watcher::open() {
-    db_ = open_connection(settings_, true);
+    db_ = open_connection(engine_.settings, true);
     data_version_ = db_->integer_of("PRAGMA data_version");
 }
 
-void watcher::serve() {
+void watcher::run() {
     file_signal::wait_exactly();
     while (!is_closed_.load()) {
-        const auto reason = signal_.wait(poll_interval_);
-        if (is_closed_.load()) return;
         try {
-            files_.check();
-            if (!db_) open();
-            if (reason == file_signal::reason::timeout) {
-                look();
-            } else {
-                look_for_a_while();
-            }
-            check_periodically();
+            take_step();
         } catch (const error& fault) {
             db_.reset();
             has_missed_ = true;
-            incidents_.job_failed({work_kind::file_watch}, fault, fault.detail());
-            // A signal that keeps coming must not make this loop spin.
-            if (reason == file_signal::reason::written) signal_.wait(std::chrono::milliseconds(50));
+            facts_ = {};
+            elapsed_since_ = clock::now() - facts_.elapsed;
+            engine_.incidents.job_failed({work_kind::file_watch}, fault, fault.detail());
+            // Continuous writes must not make this loop spin.
+            std::this_thread::sleep_for(std::chrono::milliseconds(50));
         }
     }
 }
 
-// Our own writer's commits wake us, too, but it reports them itself, and while it is busy it looks
-// for others' at each of its turns: there is nothing to do until it rests or has found one. Waking
-// at each of its writes would cost a lone publisher much of its processor time.
-void watcher::wait_for_writers_rest() noexcept {
-    while (!board_.is_resting() && !is_poked_.load() && !is_closed_.load())
-        signal_.wait_for_poke(poll_interval_);
-}
-
-// Without taking a signal, which would be lost to the looks that follow.
-void watcher::wait_for_own_report() const {
-    const auto turn = board_.turns();
-    while (board_.is_writing() && board_.turns() == turn && !is_closed_.load())
-        std::this_thread::sleep_for(std::chrono::microseconds(50));
-}
-
-// Looks again and again after the last signal, ever more rarely.
-void watcher::look_for_a_while() {
-    wait_for_writers_rest();
-    files_.check();
-    auto from = clock::now();
-    bool is_seen = look();
-    while (!is_closed_.load()) {
-        const auto since = duration_cast<std::chrono::microseconds>(clock::now() - from);
-        const auto pause = next_pause(since, is_seen);
-        if (!pause || *pause >= poll_interval_) return;
-        if (signal_.wait(*pause) != file_signal::reason::timeout) {
-            wait_for_writers_rest();
-            files_.check(); // Now, since the commit is not visible yet.
-            from = clock::now();
-            is_seen = false;
-        }
-        if (look() && !std::exchange(is_seen, true)) from = clock::now();
-        check_periodically(); // Continuous writes keep this loop running.
+void watcher::take_step() {
+    facts_.elapsed = duration_cast<std::chrono::microseconds>(clock::now() - elapsed_since_);
+    const watch_step step = next_watch_step(facts_, engine_.writer.get(), poll_interval_);
+    switch (step.action) {
+    case watch_step::check:
+        return check();
+    case watch_step::report:
+        return report();
+    case watch_step::sleep:
+        return std::this_thread::sleep_for(step.timeout);
+    case watch_step::wait_for_writer:
+        return signal_.wait_for_poke(duration_cast<std::chrono::milliseconds>(step.timeout));
+    case watch_step::wait_for_signal:
+        facts_.is_signaled = signal_.wait(step.timeout);
+        facts_.has_timed_out = !facts_.is_signaled;
     }
+}
+
+void watcher::check() {
+    // The frequent checks skip this, because it would delay the commit that they wait for.
+    if (facts_.is_signaled || !db_ || clock::now() >= next_periodic_check_) engine_.files.check();
+    if (!db_) open();
+    if (facts_.is_signaled) {
+        facts_.has_found_commit = false;
+        elapsed_since_ = clock::now();
+    }
+    facts_.is_signaled = facts_.has_timed_out = false;
+    facts_.has_unreported = read_changes();
+    facts_.transaction = unreported_.empty() ? 0 : engine_.writer.get().transaction;
+    if (!facts_.has_unreported) check_periodically();
+}
+
+/// Returns true if there was a commit. Its changes are then in unreported_, deletions first.
+bool watcher::read_changes() {
+    constexpr const char* select_deletions = R"(
+        SELECT name, head, change_number
+        FROM streamld_deleted
+        WHERE change_number > ?1
+        ORDER BY change_number
+        LIMIT ?2)";
+    unreported_.clear();
+    const std::int64_t after =
+        engine_.writer.update([](writer_state& state) { state.requests_check = false; }).reported;
+    const newest_publish known = engine_.restores.newest();
+    // While this row is open, all statements read the same snapshot.
+    const auto snapshot = db_->query("PRAGMA data_version");
+    snapshot->step();
+    const auto version = snapshot->get<std::int64_t>();
+    if (version == std::exchange(data_version_, version) && !has_missed_) return false;
+    if (supported_format(*db_, engine_.settings.path) == 1 ||
+        engine_.restores.is_restored(*db_, known)) {
+        snapshot->reset();
+        has_missed_ = true;
+        call_writer_();
+        return false;
+    }
+    for (const auto row = db_->query(select_deletions, after, report_max + 1); row->step();) {
+        change& added = unreported_.emplace_back();
+        std::tie(added.stream.stream, added.stream.head, added.number) =
+            row->get<std::string, offset_t, std::int64_t>();
+        added.stream.is_deleted = true;
+    }
+    const auto streams = changed_streams(*db_, after, report_max + 1);
+    // A few new events are read here, which saves the handover to a reader's thread.
+    const bool reads_events = unreported_.size() + streams.size() <= paged_streams_max;
+    for (const stream_row& row : streams) {
+        const stream_info& info = row.info;
+        unreported_.push_back(
+            {{info.stream, info.bounds.head, info.bounds.is_closed}, row.change_number}
+        );
+        if (reads_events && engine_.observer.is_followed(info.stream))
+            unreported_.back().stream.page = newest_events(row);
+    }
+    return true;
+}
+
+void watcher::report() {
+    const std::int64_t reported = engine_.writer.get().reported;
+    const bool is_lost = has_missed_ || std::ssize(unreported_) > report_max;
+    std::int64_t newest = is_lost ? newest_change(*db_) : reported;
+    std::vector<store_observer::grown_stream> grown;
+    for (change& one : std::exchange(unreported_, {})) {
+        newest = std::max(newest, one.number);
+        if (one.number > reported) grown.push_back(std::move(one.stream));
+    }
+    if (!grown.empty() && grown.front().is_deleted) call_writer_();
+    if (!is_lost && !grown.empty()) engine_.files.make_durable(newest);
+    engine_.writer.update([newest](writer_state& state) {
+        state.reported = std::max(state.reported, newest);
+    });
+    if (is_lost)
+        engine_.observer.look_at_all();
+    else if (!grown.empty())
+        engine_.observer.grown(std::move(grown));
+    has_missed_ = facts_.has_unreported = false;
+    if (!std::exchange(facts_.has_found_commit, true)) elapsed_since_ = clock::now();
+    engine_.incidents.job_succeeded(
+        {work_kind::file_watch}, "the store can be watched for changes again"
+    );
+    check_periodically();
 }
 
 void watcher::check_periodically() {
@@ -137,98 +182,11 @@ void watcher::check_periodically() {
         std::string stamp = read_capture_stamp(*db_);
         if (stamp != capture_stamp_) captures_ = read_capture_status(*db_);
         capture_stamp_ = std::move(stamp);
-        observer_.captures_inspected(captures_);
+        engine_.observer.captures_inspected(captures_);
     } catch (const storage_fault&) {
-        // A missing view must not interrupt delivery, and look() reports the faults of the file.
+        // A missing view must not interrupt delivery, and read_changes() reports the faults of the
+        // file.
     }
-}
-
-// Reports what was committed since the last look; true if there was something.
-bool watcher::look() {
-    is_poked_.store(false);
-    std::vector<change> changes;
-    bool is_restored = false;
-    const auto known = board_.restores().newest();
-    {
-        // As long as its row is open, all that is read here is of one snapshot.
-        const auto snapshot = db_->query("PRAGMA data_version");
-        snapshot->step();
-        const std::int64_t version = snapshot->integer(0);
-        if (version == data_version_ && !has_missed_) return false;
-        data_version_ = version;
-        is_restored = supported_format(*db_, settings_.path) == 1 ||
-                      board_.restores().is_restored(*db_, known);
-        if (!is_restored) changes = changes_after(board_.reported());
-    }
-    if (is_restored) {
-        has_missed_ = true;
-        call_writer_();
-        return false;
-    }
-    report(std::move(changes));
-    return true;
-}
-
-void watcher::report(std::vector<change> changes) {
-    // What is visible may be our own writer's, which is about to report it.
-    if (!changes.empty()) wait_for_own_report();
-    const std::int64_t reported = board_.reported();
-    const bool is_lost = has_missed_ || changes.size() > static_cast<std::size_t>(report_max);
-    std::int64_t newest = reported;
-    std::vector<store_observer::grown_stream> grown;
-    for (change& one : changes) {
-        newest = std::max(newest, one.number);
-        if (one.number > reported) grown.push_back(std::move(one.stream));
-    }
-    if (!grown.empty() && grown.front().is_deleted) call_writer_();
-    if (is_lost) {
-        newest = std::max(newest, newest_change(*db_));
-        has_missed_ = false;
-        board_.raise_reported(newest);
-        observer_.look_at_all();
-        incidents_.job_succeeded(
-            {work_kind::file_watch}, "the store can be watched for changes again"
-        );
-        return;
-    }
-    if (!grown.empty()) files_.make_durable(newest);
-    board_.raise_reported(newest);
-    if (!grown.empty()) observer_.grown(std::move(grown));
-}
-
-std::vector<watcher::change> watcher::deletions_after(std::int64_t number) {
-    std::vector<change> changes;
-    constexpr const char* sql = R"(
-        SELECT name, head, change_number
-        FROM streamld_deleted
-        WHERE change_number > ?1
-        ORDER BY change_number
-        LIMIT ?2)";
-    for (const auto row = db_->query(sql, number, report_max + 1); row->step();) {
-        change& added = changes.emplace_back();
-        added.stream.stream = row->bytes(0);
-        added.stream.head = row->integer(1);
-        added.stream.is_deleted = true;
-        added.number = row->integer(2);
-    }
-    return changes;
-}
-
-/// The streams that changed since, deletions first, and the newest events of those that somebody
-/// follows, which saves a reader's thread its turn.
-std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
-    std::vector<change> changes = deletions_after(number);
-    const auto streams = changed_streams(*db_, number, report_max + 1);
-    const bool reads_events = changes.size() + streams.size() <= paged_streams_max;
-    for (const stream_row& row : streams) {
-        const stream_info& info = row.info;
-        changes.push_back(
-            {{info.stream, info.bounds.head, info.bounds.is_closed}, row.change_number}
-        );
-        if (reads_events && observer_.is_followed(info.stream))
-            changes.back().stream.page = newest_events(row);
-    }
-    return changes;
 }
 
 /// Null where they are many: a reader does not hold up the others then.

@@ -1,18 +1,20 @@
 #pragma once
-// Notices what others commit: other processes, plain SQL, other engines. One thread with one
-// long-lived connection asks PRAGMA data_version whenever the -wal was written, and each
-// poll_interval besides; it never holds a statement open. What changed since is then one index
-// range, whatever the number of streams.
+// Tells the observer which streams other programs have changed. The observer then reads the events.
+//
+// The watcher's thread wakes when the -wal file is written, and after each poll interval. It then
+// asks for PRAGMA data_version. If that has changed, it selects the streams whose change number is
+// above the last reported one, which is one range of an index. watch_step.hpp decides when to ask.
+// The writer reports its own commits itself; see writer_state.hpp.
 
 #include "store/capture/status.hpp"
 #include "store/incident_list.hpp"
 #include "store/sqlite/file/file_signal.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/stream_table.hpp"
-#include "store/sqlite/watch/writer_state.hpp"
+#include "store/sqlite/watch/restore_detector.hpp"
+#include "store/sqlite/watch/watch_step.hpp"
 
 #include <atomic>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,16 +24,19 @@
 
 namespace streamld::store::sqlite {
 
+/// The parts of the engine that the watcher and the writer share.
+struct engine_services {
+    const database_settings& settings;
+    store_observer& observer;
+    incident_list& incidents;
+    held_files& files;
+    shared_writer_state writer = {};
+    restore_detector restores{observer};
+};
+
 class watcher {
 public:
-    watcher(
-        const database_settings& settings,
-        std::chrono::milliseconds poll_interval,
-        incident_list& incidents,
-        store_observer& observer,
-        held_files& files,
-        change_board& board
-    );
+    watcher(engine_services& engine, std::chrono::milliseconds poll_interval);
     watcher(const watcher&) = delete;
     watcher& operator=(const watcher&) = delete;
     ~watcher();
@@ -44,43 +49,38 @@ public:
     /// False: commits of others are noticed by the poll alone.
     [[nodiscard]] bool is_notified() const noexcept { return signal_.is_watching(); }
 
-    /// The writer saw a commit of somebody else's, or rests now. Any thread.
-    void poke() noexcept {
-        is_poked_.store(true);
-        signal_.poke();
-    }
+    /// The writer calls this after it has requested a check.
+    void wake() noexcept { signal_.poke(); }
 
     /// Joins. Blocks for a moment.
     void stop();
 
 private:
-    struct change;
+    struct change {
+        store_observer::grown_stream stream;
+        std::int64_t number = 0;
+    };
 
-    void serve();
+    void run();
+    void take_step();
     void open();
-    bool look();
-    void look_for_a_while();
+    void check();
+    bool read_changes();
     void check_periodically();
-    void wait_for_writers_rest() noexcept;
-    void wait_for_own_report() const;
-    void report(std::vector<change> changes);
-    std::vector<change> deletions_after(std::int64_t number);
-    std::vector<change> changes_after(std::int64_t number);
+    void report();
     std::shared_ptr<const event_page> newest_events(const stream_row& of);
 
-    const database_settings settings_;
+    engine_services& engine_;
     const std::chrono::milliseconds poll_interval_;
-    store_observer& observer_;
-    held_files& files_;
-    change_board& board_;
     file_signal signal_;
-    incident_list& incidents_;
+    watch_facts facts_;
+    deadline_t elapsed_since_ = std::chrono::steady_clock::now() - facts_.elapsed;
+    std::vector<change> unreported_;
     capture_list captures_;
     std::string capture_stamp_;
     deadline_t next_periodic_check_{};
     std::function<void()> call_writer_;
     std::atomic<bool> is_closed_{false};
-    std::atomic<bool> is_poked_{false};
     std::unique_ptr<connection> db_;
     std::int64_t data_version_ = -1;
     std::map<std::string, offset_t, std::less<>> reported_heads_; // Of streams that are followed.

@@ -13,7 +13,7 @@ import { sqliteOk } from "../../support/process.mjs";
 import { until } from "../../support/wait.mjs";
 
 const sources = new URL("../../../store/sqlite/", import.meta.url);
-const schemaCode = ["callers_statement.cpp", "epochs.cpp", "format_1.cpp", "schema.cpp", "statistics.cpp"];
+const setupCode = /^(admin|capture|file|schema)\/|^epochs/;
 
 /** The statements that are one string literal, and those that pass their WHERE clause to a function such as select_events(). */
 function statementsIn(file) {
@@ -29,8 +29,8 @@ function statementsIn(file) {
     .map((sql) => ({ file, name: sql, sql }));
 }
 
-const engineStatements = readdirSync(sources)
-  .filter((file) => file.endsWith(".cpp") && !schemaCode.includes(file))
+const engineStatements = readdirSync(sources, { recursive: true })
+  .filter((file) => file.endsWith(".cpp") && !setupCode.test(file))
   .flatMap(statementsIn);
 
 /** A read of each view by its first column, and each write that its triggers accept. */

@@ -2,8 +2,8 @@
 // plans of all statements.
 
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/statistics.hpp"
+#include "store/sqlite/schema/prepare_database.hpp"
 #include "support/temp_dir.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,8 +1,9 @@
 // What the writer keeps in memory instead of reading it back, and how it drains the staging table.
 
+#include "store/sqlite/append/staging_merge.hpp"
 #include "store/sqlite/append/stream_cache.hpp"
+#include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/schema/schema.hpp"
-#include "store/sqlite/staging.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -43,7 +44,8 @@ struct cached_database {
         BOOST_TEST_REQUIRE(db.run(mark, stream.row.last_staged) == 1);
         cache.merge(stream);
         const std::int64_t id = stream.row.event_id(stream.head());
-        return db.text("SELECT payload FROM streamld_event WHERE id = ?1", id).value() != "0";
+        return db.first<std::string>("SELECT payload FROM streamld_event WHERE id = ?1", id)
+                   .value() != "0";
     }
 
     bool drain_leaves_rows(std::int64_t events, std::int64_t at) {

@@ -1,0 +1,33 @@
+#include "store/sqlite/append/consumer_offsets.hpp"
+
+#include "store/common/refusals.hpp"
+#include "store/sqlite/consumer_table.hpp"
+
+#include <algorithm>
+
+namespace streamld::store::sqlite {
+
+offset_t
+saved_offset(write_transaction& tx, const std::string& stream, const std::string& consumer) {
+    return find_consumer(tx.database(), tx.existing(stream).row.id, consumer).value_or(0);
+}
+
+save_outcome save_offset(
+    write_transaction& tx, const std::string& stream, const std::string& consumer, offset_t offset
+) {
+    const cached_stream& found = tx.existing(stream);
+    if (offset > found.head()) throw beyond_head(found.head());
+    const offset_t saved = saved_offset(tx, stream, consumer);
+    // Saving 0 also registers the consumer, so that a guarded trim waits for it.
+    save_consumer(tx.database(), found.row.id, consumer, offset);
+    return {.offset = std::max(saved, offset), .advanced = offset > saved};
+}
+
+void forget_consumer(
+    write_transaction& tx, const std::string& stream, const std::string& consumer
+) {
+    constexpr const char* sql = "DELETE FROM streamld_consumer WHERE stream = ?1 AND name = ?2";
+    tx.database().run(sql, tx.existing(stream).row.id, consumer);
+}
+
+} // namespace streamld::store::sqlite

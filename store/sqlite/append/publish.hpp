@@ -1,0 +1,28 @@
+#pragma once
+// The operations that create a stream or add events to it. engine.hpp describes their results.
+
+#include "store/sqlite/append/write_transaction.hpp"
+
+namespace streamld::store::sqlite {
+
+/// `publish` must live until the transaction ends.
+append_outcome append_events(write_transaction& tx, const checked_append& publish);
+
+engine::created ensure_stream(write_transaction& tx, const std::string& stream);
+
+/// `publish` replaces request.append.
+stream_info
+amend_stream(write_transaction& tx, const checked_append& publish, const amend_request& request);
+
+/// A row of streamld_key_expiry.
+struct expiry_row {
+    std::int64_t stream_id = 0;
+    std::string key; // Empty for the stream itself.
+    offset_t offset = 0;
+    std::int64_t expires_at = 0;
+    std::int64_t owner = 0;
+};
+
+void save_expiry(connection& db, const expiry_row& row);
+
+} // namespace streamld::store::sqlite
