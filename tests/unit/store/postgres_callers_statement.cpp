@@ -70,7 +70,10 @@ BOOST_AUTO_TEST_CASE(text_with_a_nul_byte_is_refused_not_cut) {
 
 BOOST_AUTO_TEST_CASE(faults_of_the_text_are_the_callers_and_the_rest_the_storages) {
     const auto meaning = [](const char* state) {
-        return callers_fault(postgres_fault(errc::unavailable, "detail", state, "words")).which();
+        return callers_fault(postgres_fault(
+                                 streamld::store::error(errc::unavailable, "detail"), state, "words"
+                             ))
+            .which();
     };
     for (const char* state : {"42601", "42P01", "23505", "22012", "P0001", "0A000"})
         BOOST_TEST((meaning(state) == errc::statement), state);

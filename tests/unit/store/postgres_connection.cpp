@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(failure_in_the_middle_undoes_all_and_leaves_a_usable_connec
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST(fault->sqlstate() == "22012");
-    BOOST_TEST(fault->words() == "division by zero");
+    BOOST_TEST(fault->database_message() == "division by zero");
     BOOST_TEST(!session.db().is_broken());
     BOOST_TEST(!session.db().is_in_transaction());
     BOOST_TEST(session.ask(query("SELECT count(*) FROM t")).integer(0, 0) == 0);
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(copy_is_refused_and_does_not_hang) {
     const auto fault = session.fault_of(statements({"COPY (SELECT 1) TO STDOUT"}));
 
     BOOST_TEST_REQUIRE(fault.has_value());
-    BOOST_TEST(fault->words() == "COPY is not supported");
+    BOOST_TEST(fault->database_message() == "COPY is not supported");
     BOOST_TEST(session.db().is_broken());
 }
 

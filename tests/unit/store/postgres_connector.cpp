@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(refused_port_is_unavailable_at_once) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->words().find("refused") != std::string::npos);
+    BOOST_TEST(fault->database_message().find("refused") != std::string::npos);
     BOOST_TEST((steady_clock::now() - began < seconds(25)));
 }
 
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(silent_server_is_unavailable_at_the_deadline) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->words().find("no response in time") != std::string::npos);
+    BOOST_TEST(fault->database_message().find("no response in time") != std::string::npos);
     BOOST_TEST((steady_clock::now() - began >= milliseconds(200)));
     BOOST_TEST((steady_clock::now() - began < seconds(25)));
 }
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(dead_host_does_not_hide_the_next_one) {
         with_first_host(behind_closed, silent.place()), within(std::chrono::seconds(6))
     );
 
-    BOOST_TEST(!fault.has_value(), (fault ? fault->words() : ""));
+    BOOST_TEST(!fault.has_value(), (fault ? fault->database_message() : ""));
 }
 
 BOOST_AUTO_TEST_CASE(host_names_are_resolved, *boost::unit_test::precondition(has_server_here)) {
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(host_names_are_resolved, *boost::unit_test::precondition(ha
 
     const auto fault = fault_of_open(url);
 
-    BOOST_TEST(!fault.has_value(), (fault ? fault->words() : ""));
+    BOOST_TEST(!fault.has_value(), (fault ? fault->database_message() : ""));
 }
 
 BOOST_AUTO_TEST_CASE(refused_login_is_unavailable_in_libpqs_words) {
@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(refused_login_is_unavailable_in_libpqs_words) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->words().find("does not exist") != std::string::npos);
+    BOOST_TEST(fault->database_message().find("does not exist") != std::string::npos);
     BOOST_TEST(fault->detail() == "the database does not exist");
 }
 
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(server_that_takes_no_writes_is_passed_over) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->words().find("read-only") != std::string::npos);
+    BOOST_TEST(fault->database_message().find("read-only") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(database_of_another_encoding_is_foreign) {
@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(database_of_another_encoding_is_foreign) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::foreign));
-    BOOST_TEST(fault->words().find("LATIN1") != std::string::npos);
+    BOOST_TEST(fault->database_message().find("LATIN1") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -306,7 +306,7 @@ BOOST_AUTO_TEST_CASE(absent_database_is_not_stormed) {
         try {
             loop.await(connections.acquire(workload::history, soon()));
         } catch (const postgres_fault& fault) {
-            return fault.words();
+            return fault.database_message();
         }
         return std::string();
     };
