@@ -107,18 +107,19 @@ describe("query plans", { concurrency: true }, () => {
     );
 
     assert.deepEqual(scans.sort(), [
+      "append/staging_merge.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.
+      "append/write_transaction.cpp: SCAN sqlite_schema", // The search for users' triggers.
+      "append/write_transaction.cpp: SCAN sqlite_schema",
+      "consumer_table.cpp: SCAN c", // All consumers.
       "pattern_consumers.cpp: SCAN streamld_pattern_consumer", // Only when an administrator sets a rule with a guard.
-      "reader.cpp: SCAN c", // All consumers.
-      "reader.cpp: SCAN chain", // The staged events of one stream.
-      "reader.cpp: SCAN chain",
+      "read/reader.cpp: SCAN chain", // The staged events of one stream.
+      "read/reader.cpp: SCAN chain",
+      "retention/sweeper.cpp: SCAN s", // The code appends an indexed condition.
+      "retention/sweeper.cpp: SCAN streamld_deleted USING COVERING INDEX streamld_deleted_changed", // Only 1,001 rows.
+      "retention/sweeper.cpp: SCAN streamld_staged_event", // Only the first row.
       "rule_tables.cpp: SCAN streamld_schema_rule", // All schemas, and their version.
       "rule_tables.cpp: SCAN streamld_schema_rule",
-      "staging.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.
-      "sweeper.cpp: SCAN s", // The code appends an indexed condition.
-      "sweeper.cpp: SCAN streamld_deleted USING COVERING INDEX streamld_deleted_changed", // Only 1,001 rows.
-      "write_transaction.cpp: SCAN sqlite_schema", // The search for users' triggers.
-      "write_transaction.cpp: SCAN sqlite_schema",
-      "write_transaction.cpp: SCAN streamld_staged_event", // Only the first row.
+      "stream_table.cpp: SCAN pragma_table_info VIRTUAL TABLE INDEX 0:", // Only if the format is not recorded.
     ]);
   });
 
