@@ -41,9 +41,10 @@ async function writeManualImages() {
   }
 
   await seedChecks(gateway);
-  const statusPage = await openPage({ viewport: { width: 1280, height: 885 } });
+  const statusPage = await openPage({ viewport: { width: 1280, height: 865 } });
   await statusPage.goto(`${gateway.base}/examples/status.html`);
   await statusPage.getByText("Live", { exact: true }).waitFor();
+  await statusPage.getByText("services up").waitFor();
   await writeImage(statusPage, "status-page.png");
 }
 
