@@ -60,7 +60,7 @@ public:
           writer_(services_, options, signals()),
           readers_(make_readers(services_, options.readers), waiting_reads_max) {
         if (!settings_.schema_note.empty()) observer_.trouble({}, settings_.schema_note);
-        watcher_.start([this] { writer_.look_again(); });
+        watcher_.start([this] { writer_.request_turn(); });
     }
 
     ~sqlite_engine() override { stop(); }

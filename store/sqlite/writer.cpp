@@ -66,7 +66,7 @@ writer::append(checked_append publish, deadline_t deadline) {
     co_return outcome.take();
 }
 
-void writer::look_again() {
+void writer::request_turn() {
     queue_.push(*new empty_turn(clock::now() + engine_.settings.busy_timeout));
 }
 
@@ -106,9 +106,8 @@ void writer::become_idle() {
     tell_.wake_watcher();
 }
 
-// Whoever waits for SQLite's lock looks for it now and then, and would hardly ever find it between
-// two groups of a busy gateway. So where another program has written lately, the lock lies open for
-// a part of the time; meanwhile the next group grows.
+// A program that waits for SQLite's lock only polls for it, and would rarely get it between two
+// groups. If another program has written recently, the writer therefore pauses after each group.
 void writer::give_way(deadline_t::duration group_time) {
     if (clock::now() - foreign_at_ > shared_interval) return;
     queue_.grow(std::min<deadline_t::duration>(group_time / 4, give_way_max));

@@ -58,8 +58,8 @@ public:
 
     [[nodiscard]] write_queue& queue() noexcept { return queue_; }
 
-    /// Takes a turn without a write: what somebody else did to the store is met under its lock.
-    void look_again();
+    /// Begins an empty transaction, which handles a restore and finds the rows to sweep.
+    void request_turn();
 
     [[nodiscard]] std::size_t waiting() const noexcept { return queue_.size(); }
 

@@ -36,7 +36,7 @@ struct exported_attribute {
     std::string value;
 };
 
-/// The fields of a rule, in the order of the columns of export_table::rules.
+/// The fields of a rule.
 inline constexpr std::array exported_limits{
     std::pair{"count", &retention_rule::count},
     std::pair{"age", &retention_rule::age},

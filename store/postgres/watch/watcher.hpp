@@ -9,7 +9,7 @@
 //
 // Both pass the streams' new heads to the watcher. It drops those that it has reported already, or
 // that this engine has committed itself, and calls store_observer::grown() for the rest. The
-// observer then reads the events. Runs on the engine's loop.
+// observer, in a gateway the fanout of gateway/hub/, then reads them. Runs on the engine's loop.
 
 #include "store/incident_list.hpp"
 #include "store/options.hpp"

@@ -75,7 +75,8 @@ public:
                 EXISTS (SELECT 1 FROM streamld_meta WHERE key >= 'filtered_capture:' || ?1 AND key < 'filtered_capture:' || ?2)
             FROM (SELECT 1)
             LEFT JOIN streamld_stream AS s ON s.name >= ?1 AND s.name < ?2
-            LEFT JOIN streamld_rule AS r ON r.is_prefix = ?3 AND r.name = ?1)";
+            LEFT JOIN streamld_rule AS r ON r.is_prefix = ?3 AND r.name = ?1
+            LIMIT 1)";
         return db_.all<target_stream>(sql, streams.low, streams.high(), streams.is_prefix).at(0);
     }
 

@@ -12,6 +12,7 @@
 
 namespace streamld::store::sqlite {
 
+/// By default, the last signal is long past, so the watcher only polls.
 struct watch_facts {
     bool is_signaled = false;     // The file was written, or the writer has woken the watcher.
     bool has_timed_out = false;   // The last wait has ended without a signal.

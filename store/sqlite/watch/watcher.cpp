@@ -45,8 +45,8 @@ void watcher::stop() {
     if (thread_.joinable()) thread_.join();
 }
 
-void watcher::start(std::function<void()> call_writer) {
-    call_writer_ = std::move(call_writer);
+void watcher::start(std::function<void()> request_turn) {
+    request_turn_ = std::move(request_turn);
     thread_ = std::thread([this] { run(); });
 }
 
@@ -125,7 +125,7 @@ bool watcher::read_changes() {
         engine_.restores.is_restored(*db_, known)) {
         snapshot->reset();
         has_missed_ = true;
-        call_writer_();
+        request_turn_();
         return false;
     }
     for (const auto row = db_->query(select_deletions, after, report_max + 1); row->step();) {
@@ -157,7 +157,7 @@ void watcher::report() {
         newest = std::max(newest, one.number);
         if (one.number > reported) grown.push_back(std::move(one.stream));
     }
-    if (!grown.empty() && grown.front().is_deleted) call_writer_();
+    if (!grown.empty() && grown.front().is_deleted) request_turn_();
     if (!is_lost && !grown.empty()) engine_.files.make_durable(newest);
     engine_.writer.update([newest](writer_state& state) {
         state.reported = std::max(state.reported, newest);
@@ -178,7 +178,7 @@ void watcher::check_periodically() {
     if (clock::now() < next_periodic_check_) return;
     next_periodic_check_ = clock::now() + poll_interval_;
     try {
-        if (call_writer_ && !requested_sweeps(*db_).empty()) call_writer_();
+        if (request_turn_ && !requested_sweeps(*db_).empty()) request_turn_();
         std::string stamp = read_capture_stamp(*db_);
         if (stamp != capture_stamp_) captures_ = read_capture_status(*db_);
         capture_stamp_ = std::move(stamp);

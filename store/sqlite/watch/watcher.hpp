@@ -1,10 +1,11 @@
 #pragma once
-// Tells the observer which streams other programs have changed. The observer then reads the events.
+// Tells the observer which streams other programs have changed. In a gateway, the observer is the
+// fanout of gateway/hub/, which then reads the events for the subscribers.
 //
-// The watcher's thread wakes when the -wal file is written, and after each poll interval. It then
-// asks for PRAGMA data_version. If that has changed, it selects the streams whose change number is
-// above the last reported one, which is one range of an index. watch_step.hpp decides when to ask.
-// The writer reports its own commits itself; see writer_state.hpp.
+// The triggers of sql/schema.sql give each changed stream a new change number. The watcher's thread
+// wakes when the -wal file is written, and after each poll interval. If PRAGMA data_version has
+// changed, it selects the streams above the last reported number. watch_step.hpp decides when to
+// check. The writer reports its own commits itself; see writer_state.hpp.
 
 #include "store/capture/status.hpp"
 #include "store/incident_list.hpp"
@@ -41,10 +42,9 @@ public:
     watcher& operator=(const watcher&) = delete;
     ~watcher();
 
-    /// Begins to watch; whatever changed since the construction is reported. `call_writer`: called
-    /// when the store seems to have been put back, which the writer can tell for certain, and when
-    /// a trim or a deletion has left it rows to delete.
-    void start(std::function<void()> call_writer);
+    /// Reports the changes since the construction, and all later ones. `request_turn` asks the
+    /// writer to sweep, or to renew the epochs after a restore. That commit resumes the reports.
+    void start(std::function<void()> request_turn);
 
     /// False: commits of others are noticed by the poll alone.
     [[nodiscard]] bool is_notified() const noexcept { return signal_.is_watching(); }
@@ -79,7 +79,7 @@ private:
     capture_list captures_;
     std::string capture_stamp_;
     deadline_t next_periodic_check_{};
-    std::function<void()> call_writer_;
+    std::function<void()> request_turn_;
     std::atomic<bool> is_closed_{false};
     std::unique_ptr<connection> db_;
     std::int64_t data_version_ = -1;

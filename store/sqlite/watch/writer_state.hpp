@@ -9,7 +9,7 @@ namespace streamld::store::sqlite {
 
 struct writer_state {
     /// The observer knows of every change up to this streamld_stream.change_number. The writer
-    /// raises it for its own commits, and the watcher for those of other programs.
+    /// raises it for its own commits, and the watcher for all that the writer has left.
     std::int64_t reported = 0;
     /// The number of the open transaction, or 0. While it is open, nobody else can commit.
     std::uint64_t transaction = 0;
