@@ -110,7 +110,8 @@ ENGINE_TOP = re.compile(r"store/(postgres/(postgres_engine|engine_core)|sqlite/(
 # The calls that read a column by its number, and the files of the engines that may use them: the drivers, the tuned
 # code of appends, pages and the journal, and two queries whose number of columns varies.
 COLUMN_BY_NUMBER = re.compile(
-    r"(\.|->)(read\(\w+, (row\w*|\d+), \w+\)|(boolean|bytes|integer|integer_or_null|is_null|flag|text)\((\d|(row|column)\b))")
+    r"(\.|->)(read\(\w+, (row\w*|\d+), \w+\)"
+    r"|(boolean|bytes|integer|integer_or_null|is_null|flag|text)\((\d|(row|column)\b))")
 READS_BY_NUMBER = re.compile(
     r"store/postgres/(libpq/.*|append/append_group\.cpp|read/page_builder\.cpp)"
     r"|store/sqlite/(file/(connection|callers_statement)|staging|append/staging_merge|admin/transfer_reader"

@@ -96,9 +96,10 @@ deadline_t append_queue::earliest_deadline() const noexcept {
     return earliest;
 }
 
-void refuse(append_list& all, const std::exception_ptr& fault) {
+// Each waiter gets its own exception, so that no object is shared between their threads.
+void refuse(append_list& all, const classified_error& fault) {
     for (const auto& one : all)
-        one->done.fail(fault);
+        one->done.fail(std::make_exception_ptr(fault));
     all.clear();
 }
 

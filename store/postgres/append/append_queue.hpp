@@ -98,6 +98,6 @@ private:
 };
 
 /// Tells all of them.
-void refuse(append_list& all, const std::exception_ptr& fault);
+void refuse(append_list& all, const classified_error& fault);
 
 } // namespace streamld::store::postgres

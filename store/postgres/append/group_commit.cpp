@@ -40,7 +40,7 @@ void refuse_late(append_list& members, deadline_t now, bool is_locked) {
     if (late.empty()) return;
     std::erase(members, nullptr);
     const classified_error locked(failure_cause::stream_locked);
-    refuse(late, std::make_exception_ptr(is_locked ? locked : classify(too_late())));
+    refuse(late, is_locked ? locked : classify(too_late()));
 }
 
 // ---------------------------------------------------------------- a group
@@ -121,7 +121,7 @@ append_list group_commit::settle(append_list members, const std::vector<append_a
 
 void group_commit::refuse_all(append_list members, const postgres_fault& fault) {
     incidents_.job_failed({work_kind::commit}, fault, fault.for_log());
-    refuse(members, std::make_exception_ptr(classify(fault)));
+    refuse(members, fault);
 }
 
 } // namespace streamld::store::postgres

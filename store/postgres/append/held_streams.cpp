@@ -63,7 +63,7 @@ void held_streams::push(pending_ptr next) {
 }
 
 void held_streams::refuse_late(deadline_t now) {
-    const auto fault = std::make_exception_ptr(classified_error(failure_cause::stream_locked));
+    const classified_error fault(failure_cause::stream_locked);
     for (auto& [name, held] : streams_) {
         append_list late = held.queue.take_late(now);
         refuse(late, fault);

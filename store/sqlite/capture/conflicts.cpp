@@ -23,9 +23,9 @@ std::vector<written_column> written_columns(connection& db, const std::string& t
     std::vector<written_column> columns;
     for (const auto row = db.query(sql, table); row->step();) {
         const auto [name, is_generated, fallback] = row->get<std::string, bool, std::string>();
-        const std::string value = "NEW." + sql_identifier(name);
-        const auto stored = fallback.empty() ? value : "coalesce(" + value + ", " + fallback + ')';
-        columns.push_back({name, stored, is_generated});
+        std::string value = "NEW." + sql_identifier(name);
+        if (!fallback.empty()) value.insert(0, "coalesce(").append(", ").append(fallback) += ')';
+        columns.push_back({name, value, is_generated});
     }
     return columns;
 }
