@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <utility>
 #include <vector>
 
 namespace streamld {
@@ -93,6 +95,8 @@ struct moment_search {
     rewind(slice_request& wanted, std::vector<store::stream_info> streams) {
         const std::vector<std::int64_t> moments(1, moment);
         journal_position& start = wanted.from;
+        bool has_searched = false;
+        std::multimap<std::size_t, store::stream_info> deferred;
         for (store::stream_info& info : streams) {
             if (start.place.entry == 0) break;
             if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
@@ -104,8 +108,16 @@ struct moment_search {
             const store::position first{info, found.offsets.front() - 1};
             if (notice.empty()) co_await add_losses(first);
             info.bounds.head = found.offsets.front();
-            start.place.entry = co_await entry_before(log, limits, start, info, timer);
+            // The first stream often reaches back to entry 0, which ends the search.
+            if (std::exchange(has_searched, true))
+                deferred.emplace(std::hash<std::string>()(info.stream), info);
+            else
+                start.place.entry = co_await entry_before(log, limits, start, info, timer);
         }
+        // Each stream that begins before all previous ones needs a binary search. In the order of
+        // names, that can be every stream, and in a random order only about log(n) of them.
+        for (const auto& each : deferred)
+            start.place.entry = co_await entry_before(log, limits, start, each.second, timer);
     }
 };
 
