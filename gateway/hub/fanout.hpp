@@ -1,8 +1,9 @@
 #pragma once
-// From the store to the shards. Hears every commit, encodes each event once per format that
-// somebody follows, and posts the block to the shards that follow it, in commit order; passes hints
-// on. One per process; called from the store's threads (store_observer) and from the shards
-// (follow, forget).
+// Passes commits from the store to the shards. For this process's commits, it encodes each event
+// once per format that has subscribers, and posts the block to their shards in commit order. Other
+// programs' commits arrive as hints through grown(), and each shard encodes those events itself.
+// One per process. The store's threads call it as a store_observer, and the shards call follow()
+// and forget().
 
 #include "base/name_set.hpp"
 #include "encoding/frame.hpp"

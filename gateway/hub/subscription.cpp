@@ -77,7 +77,7 @@ boost::asio::awaitable<void> subscription::query_store(step query) {
         sink_.signal(*gap);
         hub_.shard_probes().gap_told(reason_of(gap->reason));
         co_return stop(ending::gap);
-    } catch (const store::error& error) { // The store's observer has logged it.
+    } catch (const store::error& error) { // The store records its failures as incidents.
         failure = error.which();
         if (memory_) memory_->settle();
     }

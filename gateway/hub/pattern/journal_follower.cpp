@@ -116,7 +116,7 @@ boost::asio::awaitable<void> journal_follower::read_rounds() {
     for (auto round = begin_round(); round; round = begin_round()) {
         try {
             co_await read_round(*round);
-        } catch (const std::exception&) { // The store's observer has logged it.
+        } catch (const std::exception&) { // The store records its failures as incidents.
             round->error = std::current_exception();
         }
         distribute(round);

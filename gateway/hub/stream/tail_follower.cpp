@@ -222,7 +222,7 @@ boost::asio::awaitable<void> tail_follower::follow(tail_input input) {
             co_await read_pages(input, std::move(lagging));
             backoff = first_backoff;
             continue;
-        } catch (const store::error&) { // The store's observer has logged it.
+        } catch (const store::error&) { // The store records its failures as incidents.
         }
         co_await hub_.pause(backoff);
         backoff = std::min(backoff * 2, std::chrono::milliseconds{2000});

@@ -9,8 +9,9 @@ namespace {
 using boost::asio::awaitable;
 using clock = std::chrono::steady_clock;
 
-// Limits the memory of a poll. Beyond it, the observer must check all streams. The changes are not
-// reported in pages, because a replica or mirror must see a revocation before the events after it.
+// Limits the memory of a poll. Beyond it, the observer must check all streams. One call of grown()
+// must carry all changes, because they are not in commit order. If one of them is the stream that
+// revokes tokens, a replica or mirror delays the others until it has read the new revocations.
 constexpr std::int64_t changed_max = 131'072;
 constexpr std::chrono::seconds poll_timeout{5};
 // The poller notifies other gateways for the relay even if the poll interval is shorter.

@@ -8,8 +8,9 @@
 //   contend for NOTIFY, the notification_relay lets them omit it, and makes the poller run faster.
 //
 // Both pass the streams' new heads to the watcher. It drops those that it has reported already, or
-// that this engine has committed itself, and calls store_observer::grown() for the rest. The
-// observer, in a gateway the fanout of gateway/hub/, then reads them. Runs on the engine's loop.
+// that this engine has committed itself, and calls store_observer::grown() for the rest. In a
+// gateway, change_listener passes them to the fanout, and each shard's tail_follower then reads the
+// events. Runs on the engine's loop.
 
 #include "store/incident_list.hpp"
 #include "store/options.hpp"

@@ -313,7 +313,7 @@ BEGIN
     UPDATE streamld_stream SET last_position = last_insert_rowid() WHERE name = NEW.stream;
 END;
 
--- Moves a stream's staged events to their tables, as merge_staged() does in store/sqlite/staging.cpp.
+-- Moves a stream's staged events to their tables, as merge_staged() does in store/sqlite/append/staging_merge.cpp.
 CREATE VIEW streamld_merge (stream) AS SELECT NULL;
 
 CREATE TRIGGER streamld_merge_insert INSTEAD OF INSERT ON streamld_merge

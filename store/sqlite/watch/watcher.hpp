@@ -1,6 +1,6 @@
 #pragma once
-// Tells the observer which streams other programs have changed. In a gateway, the observer is the
-// fanout of gateway/hub/, which then reads the events for the subscribers.
+// Tells the observer which streams other programs have changed. In a gateway, change_listener
+// passes that to the fanout, and each shard's tail_follower then gets the events.
 //
 // The triggers of sql/schema.sql give each changed stream a new change number. The watcher's thread
 // wakes when the -wal file is written, and after each poll interval. If PRAGMA data_version has
