@@ -2,6 +2,15 @@
 // Applies the retention rules, in one round per second. It reads a batch of due streams, reads
 // their rules again, and only then writes. A rule therefore never removes an event that was
 // published after the rule was changed. One per process, on the main thread's loop.
+//
+// A stream is due when its rule next requires a change, and at once after a publish or a change of
+// its rule. The keeper processes up to 256 due streams together, through store/retention_store.hpp:
+//
+// 1. One query reads their bounds, their own rules, and what the limits need, such as the time of
+//    the oldest event. A `bytes` limit needs further queries for the payload sizes.
+// 2. The keeper decides what to remove, and discards a decision whose prefix rule has changed.
+// 3. One transaction trims, closes and deletes the streams (batch_writer.hpp). It checks each epoch
+//    and consumer guard again, and also the head for a close or a deletion.
 
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"

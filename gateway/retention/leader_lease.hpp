@@ -2,6 +2,11 @@
 // Elects one leader among the gateways that have the same rules in their settings, and would
 // therefore make the same decisions. The election only saves work: applying a rule twice is
 // harmless. The keeper owns it. Single thread.
+//
+// The lease is in streamld.meta. A new leader begins with a scan of all streams that have a rule.
+// The other gateways handle only the empty streams that they create, and record the keys that they
+// hold. SQLite has no lease, because renewals would compete with the application for the write
+// lock.
 
 #include "retention/settings.hpp"
 #include "store/retention_store.hpp"

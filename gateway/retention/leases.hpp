@@ -1,6 +1,16 @@
 #pragma once
 // The keys and streams that this gateway's connected writers hold. The expirer renews their leases
 // in the store, so they also expire if the gateway dies. Any thread.
+//
+// A lease is a row of key_expiry with an owner, which is a random number for one connection. The
+// gateway postpones the row's time while the connection is open, and sets the final time when it
+// ends. A later writer replaces the owner. The earlier writer's updates then have no effect, except
+// that any connected writer of a stream postpones its close. Gateways therefore need no identity,
+// and no recovery step after a crash.
+//
+// While a gateway holds a key of a stream with `expireAfter`, it writes the time to the stream
+// attribute `retention.occupied-at`, three times per period. Every gateway reads that attribute
+// before it expires the stream.
 
 #include "store/engine.hpp"
 

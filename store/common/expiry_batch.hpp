@@ -1,5 +1,15 @@
 #pragma once
 // Collects expired keys and streams as one publish per stream. A value; any thread.
+//
+// A row of key_expiry names a stream, a key, the key's event and a time. The empty key stands for
+// the stream itself. A publish writes the row in its own transaction. When the row is due, the
+// engine locks the stream, and then deletes the row and publishes the tombstone or the close in one
+// transaction. Each expiry therefore applies once.
+//
+// A publish without `ttl` never touches the table. Instead, the engine discards a due row if its
+// key has a newer event. A trim could delete that newer event, so it discards such rows too. It
+// looks up the keys of the trimmed events, or under compaction only those of the tombstones. A very
+// large plain trim checks all of the stream's rows instead.
 
 #include "store/common/publishing.hpp"
 

@@ -4,6 +4,12 @@
 // newest to oldest, and a later merge moves them all at once. A merge only unlinks the staged rows,
 // because deleting them would dirty one page each; they are deleted from the front of the table.
 //
+// The stream's row always has the true head, and points to the newest staged event. Every reader,
+// including a SQL view, follows the links and never scans the table. Sorting or combining the
+// updates of the heads saves no work, and deferring them would make other processes scan the table.
+// One permanent log for all streams would write less, but replay a stream several times more
+// slowly.
+//
 // A SQL publish, an import, a retry and a trim of staged events merge the stream first, so that
 // they need to know only one table. If a user has a trigger on one of the store's tables, each
 // publish is written alone, and staging never starts. The trigger could publish, and make the

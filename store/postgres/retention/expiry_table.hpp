@@ -1,5 +1,5 @@
 #pragma once
-// Expiring keys and abandoned streams; see docs/development/storage.md. The functions implement
+// Expiring keys and abandoned streams; see store/common/expiry_batch.hpp. The functions implement
 // those of engine.hpp on the engine's loop, and throw store::error.
 
 #include "store/postgres/commit_hooks.hpp"

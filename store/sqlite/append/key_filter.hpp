@@ -1,6 +1,7 @@
 #pragma once
 // A Bloom filter of the idempotency keys of one stream. Almost every key is new, and a lookup in
-// the table reads a page. With 1,000 keys, the filter avoids 97% of those lookups. One thread.
+// the table reads a page. With 1,000 keys, the filter avoids 97% of those lookups. The writer
+// keeps a filter of 1 KiB for each short stream that often uses such keys. One thread.
 
 #include <bitset>
 #include <cstdint>

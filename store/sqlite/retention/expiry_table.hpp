@@ -1,5 +1,5 @@
 #pragma once
-// Expiring keys and abandoned streams; see docs/development/storage.md. The functions run in the
+// Expiring keys and abandoned streams; see store/common/expiry_batch.hpp. The functions run in the
 // caller's transaction, on the connection's thread. Times are in milliseconds since 1970.
 
 #include "store/sqlite/append/write_transaction.hpp"
