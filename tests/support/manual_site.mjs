@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { text as readText } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
@@ -9,7 +10,7 @@ import { makeCertificate } from "./certificate.mjs";
 import { startGateway } from "./gateway.mjs";
 import { freePort } from "./port.mjs";
 import { run } from "./process.mjs";
-import { changed, manualBlock, runPastedBlock, startServer } from "./proxies.mjs";
+import { changed, docker, manualBlock, runPastedBlock, startServer } from "./proxies.mjs";
 import { needsRight } from "./tools.mjs";
 import { until, within } from "./wait.mjs";
 
@@ -20,6 +21,9 @@ export const events = "streams/chat%2F7/events";
 /** The part of each configuration that the manual replaces for HTTP/2 to the gateway. */
 const upstreamParts = { caddy: /reverse_proxy 127.0.0.1:8080 \{[^}]*\}/, haproxy: /server gateway .*/ };
 export const h2cPrograms = Object.keys(upstreamParts);
+
+/** The configurations that the manual links to instead of printing them. */
+const linkedFiles = { apache: "apache.conf", traefik: "traefik-routes.yml" };
 
 const lacksTraefik = needsRight("traefik", "version");
 
@@ -47,7 +51,7 @@ const prefixEdits = {
 
 /** The manual's configuration for the host name localhost. */
 export function configuration(program, layout, upstream) {
-  const host = manualBlock(`${program}-host`);
+  const host = program in linkedFiles ? readFileSync(`${docker}/${linkedFiles[program]}`, "utf8") : manualBlock(`${program}-host`);
   const edits = layout === "path" ? prefixEdits[program](manualBlock(`${program}-prefix`), host) : [];
   const block = changed(host, [...edits, [layouts.host.name, "localhost"]]);
   if (upstream !== "h2c") return block;
