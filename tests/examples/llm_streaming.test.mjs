@@ -5,11 +5,12 @@
 // Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
 
 import assert from "node:assert/strict";
-import { rm, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { assertExcerpts } from "../support/named_block.mjs";
 import { until } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
 
@@ -18,11 +19,9 @@ const beginning = "You asked: Why? ";
 const complete = `${beginning}Reload this page while I am writing. The text so far comes back from the stream, and the rest follows as I produce it. No word is lost or repeated. `;
 
 // The model pauses before its fourth word while the file "pause" exists, and throws at the word "crash".
-const controlledModel = {
-  "await setTimeout(200);": `
+const controlledDelay = `
     while (word === "Reload" && (await import("node:fs")).existsSync("pause")) await setTimeout(10);
-    if (word === "crash") throw new Error("the model failed");`,
-};
+    if (word === "crash") throw new Error("the model failed");`;
 
 async function ask(page, prompt) {
   await page.getByLabel("Prompt").fill(prompt);
@@ -32,8 +31,13 @@ async function ask(page, prompt) {
 describe("the guide to LLM responses", () => {
   const open = sharedBrowser();
 
+  it("has excerpts of the example's source", () => assertExcerpts(path, "web/examples"));
+
   it("resumes a response, and reports failed, expired and unknown ones", async (t) => {
-    const guide = await openManualPage(t, path, { replace: controlledModel });
+    const guide = await openManualPage(t, path);
+    await guide.run({ until: "Run the example" });
+    const backend = join(guide.dir, "response.mjs");
+    await writeFile(backend, (await readFile(backend, "utf8")).replace("await setTimeout(200);", controlledDelay));
     await guide.run();
     await guide.shell(`printf 'data: {"delta":"Hello"}\n\ndata: [DONE]\n\n' | streamld publish response.piped --sse --close`);
     assert.equal(await guide.shell("streamld tail response.piped --after 0 --format payload"), '{"delta":"Hello"}\n"[DONE]"\n');

@@ -5,14 +5,13 @@
 // The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
 import { captureTools } from "../support/capture.mjs";
 import { bearer } from "../support/credentials.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
-import { namedBlock } from "../support/named_block.mjs";
+import { assertExcerpts, namedBlock } from "../support/named_block.mjs";
 import { freshDatabase, psqlOk, withSql } from "../support/postgres.mjs";
 import { until, within } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
@@ -66,12 +65,7 @@ async function goesThrough(page, ...states) {
 
 const click = (page, row, name) => page.getByRole("row", { name: row }).getByRole("button", { name }).click();
 
-test("the guide's excerpts are in the example's source", () => {
-  const unindented = (path) => readFileSync(path, "utf8").replace(/^ +/gm, "");
-  const excerpts = [...unindented(root + guide).matchAll(/^```.* excerpt=(\S+)(\n[\s\S]*?)^```$/gm)];
-  assert.ok(excerpts.length > 0);
-  for (const [, file, text] of excerpts) assert.ok(unindented(`${example}/${file}`).includes(text), `${file} lacks${text}`);
-});
+test("the guide's excerpts are in the example's source", () => assertExcerpts(guide, "web/tenants-example"));
 
 describe("the multi-tenant example", () => {
   const open = sharedBrowser();

@@ -91,7 +91,7 @@ describe("the Python guide", () => {
       find from-wheel -type f`);
     assert.match(files, /\/streamld\/py\.typed$/m);
     assert.match(files, /\.dist-info\/(licenses\/)?LICENSE$/m);
-    const [, html] = /^```html file=index.html\n(.*?)^```$/ms.exec(await readFile(join(root, "docs/guides/llm-streaming.md"), "utf8"));
+    const html = await readFile(join(root, "web/examples/response.html"), "utf8");
     await writeFile(join(guide.dir, "index.html"), html.replaceAll("http://127.0.0.1:8080", guide.url()));
     await guide.run();
     await copyFile(new URL("support/fastapi_app.py", import.meta.url), join(guide.dir, "app.py"));
