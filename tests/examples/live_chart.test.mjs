@@ -9,7 +9,7 @@ import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { makeCertificate } from "../support/certificate.mjs";
 import { openChartGuide } from "../support/live_chart.mjs";
-import { namedBlock } from "../support/named_block.mjs";
+import { configuration } from "../support/manual_site.mjs";
 import { freePort } from "../support/port.mjs";
 import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { shows } from "../support/web_page.mjs";
@@ -20,21 +20,15 @@ describe("the guide to a live chart", () => {
   it("draws the samples from another origin, and then behind nginx, where visitors can only read them", async (t) => {
     const gatewayPort = await freePort();
     const proxy = await startServer(t, {}, async (server) => {
-      const block = changed(namedBlock("docs/guides/live-chart.md", "chart-site"), [
-        ["app.example", "localhost"],
-        ["/etc/ssl/chart", "/etc/ssl/localhost"],
+      const block = changed(configuration("nginx", "path"), [
         ["127.0.0.1:8080", `127.0.0.1:${gatewayPort}`],
-        ["/var/www", server.folder],
-        ["server {", "server { access_log /var/log/nginx/access.log;"], // As in Debian's nginx.conf.
+        ["server {", `server { root ${server.folder}/public;`],
       ]);
       return runPastedBlock.nginx(server, block, await makeCertificate(server.folder));
     });
     const site = `https://localhost:${proxy.port}`;
     const guide = await openChartGuide(t, {
       "https://app.example": site,
-      "/var/www": proxy.folder,
-      "/etc/ssl": `${proxy.folder}/ssl`,
-      "sudo ": "",
       "--trusted-proxy": `--listen 127.0.0.1:${gatewayPort} --trusted-proxy`,
     });
     const page = await open(t, guide.url(3000), { ignoreHTTPSErrors: true });
@@ -46,6 +40,7 @@ describe("the guide to a live chart", () => {
     await guide.stop("web");
     await guide.shell(`sed -i 's|${guide.url()}|http://127.0.0.1:${gatewayPort}|' sample.sh`);
     await guide.run();
+    await guide.shell(`cp -r public ${proxy.folder}`);
 
     await page.goto(site);
     await shows(page, ".streamld-state", "Live");
