@@ -149,7 +149,7 @@ async function serveCrowd(gateway, proxy, serverSeconds, { days, viewers, second
   });
   return {
     "First scan of a month, processor seconds": firstScan,
-    [`${viewers} viewers, in first scans`]: crowd / firstScan,
+    [`${viewers} viewers / first scan, in processor time`]: crowd / firstScan,
     "A viewer's median wait, ms": percentile(waits, 0.5),
     "The longest wait, ms": Math.max(...waits),
     "Delivery on another stream, 99th percentile, ms": percentile(deliveries, 0.99),

@@ -35,7 +35,7 @@ if (given.help) {
        ./dev bench production paired --against BINARY [--quick] [--seconds N]
        ./dev bench --list
 
-See tests/bench/README.md for examples, and docs/development/benchmarks.md for the method.`);
+See tests/bench/README.md for examples and the method, and docs/development/benchmarks.md for the results.`);
   process.exit(0);
 }
 

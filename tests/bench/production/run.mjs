@@ -1,5 +1,5 @@
 // `./dev bench production`: runs the parts of the workload for each build, and reports them as Markdown tables and as JSON.
-// docs/development/benchmarks.md describes the method.
+// tests/bench/README.md describes the method.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
