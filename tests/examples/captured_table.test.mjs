@@ -9,18 +9,13 @@ import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { bundle } from "../support/bundle.mjs";
-import { assertWantsMoreRights, bearer, jwt, operatorFile } from "../support/credentials.mjs";
 import { program, startGateway } from "../support/gateway.mjs";
-import { call } from "../support/http.mjs";
 import { run } from "../support/process.mjs";
 import { until } from "../support/wait.mjs";
 
 const readme = await readFile(new URL("../../README.md", import.meta.url), "utf8");
-const [, component, commands] = /^## Make any table live$.*?^```jsx.*?\n(.*?)^```$.*?^```sh\n(.*?)\n```$/ms.exec(readme);
+const [, commands, rowsPath, component] = /^## Make any table live$.*?^```sh\n(.*?)\n```$.*?8080(\/#.*?)>.*?^```jsx.*?\n(.*?)^```$/ms.exec(readme);
 const [sqliteFunction, ...steps] = commands.split("\n");
-const [, grant] = /--jwt-grant '(.*?)'/.exec(readme);
-const secret = "a shared secret of at least 32 bytes";
-const token = jwt("HS256", secret, /Your backend signs (.*)\./.exec(component)[1]);
 
 function bundlePage(gateway) {
   const contents = `${component.replace("http://127.0.0.1:8080", gateway.base)}
@@ -34,9 +29,8 @@ describe("the README's captured table", () => {
 
   for (const [engine, sqlFunction] of Object.entries({ sqlite: sqliteFunction, postgres: 'sql() { psql -X data/streamld.db -c "$1"; }' })) {
     test(`a tenant's React list follows SQL on ${engine}`, async (t) => {
-      const gateway = await startGateway(t, { engine, args: ["--jwt-keys", operatorFile(secret, t), "--jwt-grant", grant] });
+      const gateway = await startGateway(t, { engine });
       const page = await open(t, `${gateway.base}/healthz`);
-      await page.route("**/token", (route) => route.fulfill({ body: token }));
       await page.addScriptTag({ content: await bundlePage(gateway) });
       const shows = (items) =>
         until(async () => `${(await page.locator("li").allTextContents()).sort()}` === `${items.sort()}`, `the items ${items}`);
@@ -51,11 +45,12 @@ describe("the README's captured table", () => {
 
       for (const step of steps) {
         await shell(step);
-        await shows(/# The page shows (.*)\.$/.exec(step)?.[1].split(" and ") ?? []);
+        await shows(/# orders.north has (.*)\.$/.exec(step)?.[1].split(" and ") ?? []);
       }
       await shell(`sql "UPDATE orders SET tenant_id = 'south' WHERE id = 1"`);
       await shows(["milk"]);
-      assertWantsMoreRights(await call(gateway, "GET", "/streams/orders.south/events", { headers: bearer(token) }));
+      const dashboard = await open(t, gateway.base + rowsPath);
+      await dashboard.getByText("milk").waitFor();
     });
   }
 });

@@ -3,7 +3,6 @@
 // tools: chromium example
 //
 // Runs docs/guides/login.md with a session and with an identity provider. tests/proxies/login.test.mjs covers the proxy.
-// The token function of README.md also runs here, in the guide's page.
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -19,9 +18,10 @@ const path = "docs/guides/login.md";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 async function startApplication(t, replace = {}) {
-  const guide = await openManualPage(t, path, { replace: { "npm install ./": "npm install --prefix . --offline --no-audit ./", ...replace } });
+  const guide = await openManualPage(t, path, { replace });
   await guide.run();
   await guide.shell(`
+    mkdir node_modules
     ln -s '${root}'/web/tenants-example/node_modules/{express,jsonwebtoken} node_modules
     cp '${root}'/tests/examples/support/{login_app.mjs,ticket_page.html} .`);
   await guide.start("backend", `node login_app.mjs ${guide.url(3000)}`);
@@ -33,10 +33,9 @@ const order = (guide, user, item) => guide.shell(`sqlite3 -cmd '.timeout 5000' s
 const statusOf = async (guide, resource, options = "") =>
   Number(await guide.shell(`curl -o /dev/null -w '%{http_code}' ${options} $STREAMLD_URL/streams/${resource}`));
 
-/** Puts the token function of a document into the guide's page. The page logs the outcome of each call. */
-function installTokenFunction(guide, document) {
-  const [source] = /^( *)async function token\(\) \{$.*?^\1\}$/ms.exec(readFileSync(root + document, "utf8"));
-  const logged = `token: () => (${source})().then(
+/** Makes the guide's page log the outcome of each call of its token function. */
+function logTokenCalls(guide) {
+  const logged = `token: () => token().then(
     (text) => { console.log("returned"); return text; },
     (error) => { console.log("threw"); throw error; }) }`;
   const file = `${guide.dir}/orders.html`;
@@ -80,39 +79,37 @@ describe("the login guide", () => {
     for (const tab of tabs) await tab.getByText("Logged out").waitFor();
   });
 
-  for (const document of [path, "README.md"]) {
-    it(`the token function of ${document}`, async (t) => {
-      const guide = await startApplication(t);
-      const site = guide.url(3000);
-      installTokenFunction(guide, document);
+  it("the token function", async (t) => {
+    const guide = await startApplication(t);
+    const site = guide.url(3000);
+    logTokenCalls(guide);
 
-      async function openWithTokenResponse(t, response) {
-        const page = await open(t, "about:blank");
-        const outcomes = [];
-        page.on("console", (message) => message.type() === "log" && outcomes.push(message.text()));
-        await page.route("**/token", (route) => route.fulfill(response));
-        await page.goto(`${site}/login/alice`, { waitUntil: "commit" });
-        return { page, outcomes };
-      }
+    async function openWithTokenResponse(t, response) {
+      const page = await open(t, "about:blank");
+      const outcomes = [];
+      page.on("console", (message) => message.type() === "log" && outcomes.push(message.text()));
+      await page.route("**/token", (route) => route.fulfill(response));
+      await page.goto(`${site}/login/alice`, { waitUntil: "commit" });
+      return { page, outcomes };
+    }
 
-      await t.test("throws after an error page, and the page connects when the route recovers", async (t) => {
-        const { page, outcomes } = await openWithTokenResponse(t, { status: 502, body: "Unavailable" });
-        await until(() => outcomes.length > 0, "a call of the function");
-        assert.equal(outcomes[0], "threw");
-        await shows(page, "#state", "connecting");
-        await page.unroute("**/token");
-        await shows(page, "li, #state", "tea", "live");
-      });
-
-      for (const response of [{ status: 401 }, { status: 302, headers: { location: "/login" } }]) {
-        await t.test(`throws after status ${response.status}, and sends the user to the login`, async (t) => {
-          const { page, outcomes } = await openWithTokenResponse(t, response);
-          await page.waitForURL(`${site}/login`);
-          assert.deepEqual([...new Set(outcomes)], ["threw"]);
-        });
-      }
+    await t.test("throws after an error page, and the page connects when the route recovers", async (t) => {
+      const { page, outcomes } = await openWithTokenResponse(t, { status: 502, body: "Unavailable" });
+      await until(() => outcomes.length > 0, "a call of the function");
+      assert.equal(outcomes[0], "threw");
+      await shows(page, "#state", "connecting");
+      await page.unroute("**/token");
+      await shows(page, "li, #state", "tea", "live");
     });
-  }
+
+    for (const response of [{ status: 401 }, { status: 302, headers: { location: "/login" } }]) {
+      await t.test(`throws after status ${response.status}, and sends the user to the login`, async (t) => {
+        const { page, outcomes } = await openWithTokenResponse(t, response);
+        await page.waitForURL(`${site}/login`);
+        assert.deepEqual([...new Set(outcomes)], ["threw"]);
+      });
+    }
+  });
 
   it("gives a session's token no other permissions", async (t) => {
     const guide = await startApplication(t);

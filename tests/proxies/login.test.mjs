@@ -17,7 +17,7 @@ import { shows } from "../support/web_page.mjs";
 const path = "docs/guides/login.md";
 
 async function startSiteWithLogin(t) {
-  const guide = await openManualPage(t, path, { replace: { "npm install ./": ": " } });
+  const guide = await openManualPage(t, path);
   await guide.run();
   const page = changed(await guide.shell("cat orders.html"), [
     [guide.url(), "/live"],
