@@ -22,7 +22,7 @@ const readme = await readFile(join(package_, "README.md"), "utf8");
 const pages = ["client", "client-subscriptions", "client-views"];
 const reference = (await Promise.all(pages.map((name) => readFile(join(web, `../docs/reference/${name}.md`), "utf8")))).join("");
 const examples = [...(readme + reference).matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
-const installation = (page) => /```sh\n(.*?)```/s.exec(page)[1];
+const installation = (page) => /```sh(?: name=install)?\n(.*?)```/s.exec(page)[1];
 
 describe("the README and the reference of the client", () => {
   const gateway = sharedGateway();

@@ -12,6 +12,7 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
 import { shows } from "../support/web_page.mjs";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
@@ -34,13 +35,14 @@ describe("the guide to React", () => {
 
   it("shows messages and each state, through Vite's proxy and with CORS", async (t) => {
     const replace = {
-      "npm install ./": "npm install --offline --no-audit ./",
       "npx vite": "NO_COLOR=1 npx --offline vite",
       // Otherwise Vite 6 discovers this module late, and reloads the page at an unpredictable moment.
       "export default {": 'export default { optimizeDeps: { include: ["react/jsx-dev-runtime"] },',
     };
     const guide = await openManualPage(t, "docs/guides/react.md", { replace });
     await guide.run({ until: "Install React and Vite" });
+    const install = namedBlock("docs/reference/client.md", "install").replace("http://127.0.0.1:8080", guide.url());
+    await guide.shell(install.replace("npm install", "npm install --offline --no-audit"));
     await installPackages(guide.dir);
     await guide.run();
     const page = await open(t, guide.url(5173, "localhost"));

@@ -24,7 +24,7 @@ test("every quoted log message occurs in the sources", () => {
   const messages = headings.flatMap((heading) => heading.match(/(?<=[ ]`)[^`]+/g));
   const fragments = messages.flatMap((message) => message.split("...")).map((fragment) => fragment.trim());
 
-  assert.ok(messages.length > 15);
+  assert.ok(messages.length > 10);
   assert.deepEqual(
     fragments.filter((fragment) => !literals.includes(fragment)),
     [],

@@ -21,7 +21,7 @@ constexpr std::array<refusal_words, limit_count> refusals{{
      "this connection has reached its subscription limit; unsubscribe from a stream first"},
     {"refusing publishes: --publish-rate was reached",
      "you exceeded the publish rate limit and nothing was stored; retry later"},
-    {"refusing large requests: the memory budget is in use; raise the container's memory limit",
+    {"refusing large requests: the memory budget is full; raise the container's memory limit",
      "the gateway has no memory for this request now; retry later, or use a smaller batch or page"},
 }};
 

@@ -20,8 +20,8 @@ options:
   --roles        also create the roles streamld_publisher, streamld_reader and streamld_gateway
                  (Postgres only)
   --additions    print the SQL that migrates an existing schema to the format of this version
-                 (Postgres only); as with `streamld migrate`, earlier versions cannot use the
-                 store afterwards
+                 (Postgres only); as with `streamld migrate`, gateways can keep running unless
+                 the store has format 1
 
 examples:
   streamld sql --engine sqlite | sqlite3 -bail streamld.db
