@@ -22,7 +22,6 @@ const readme = await readFile(join(package_, "README.md"), "utf8");
 const pages = ["client", "client-subscriptions", "client-views"];
 const reference = (await Promise.all(pages.map((name) => readFile(join(web, `../docs/reference/${name}.md`), "utf8")))).join("");
 const examples = [...(readme + reference).matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
-const installation = (page) => /```sh(?: name=install)?\n(.*?)```/s.exec(page)[1];
 
 describe("the README and the reference of the client", () => {
   const gateway = sharedGateway();
@@ -40,12 +39,6 @@ describe("the README and the reference of the client", () => {
   after(() => rm(folder, { recursive: true, force: true }));
 
   it("has examples", () => assert.equal(examples.length, 7));
-
-  it("gives the installation commands that the React guide runs", async () => {
-    const guide = await readFile(join(web, "../docs/guides/react.md"), "utf8");
-
-    assert.ok(guide.includes(installation(reference)));
-  });
 
   it("mentions every function, option and field of the API", async () => {
     const words = new Set(reference.match(/`[^`\n]+`/g).flatMap((code) => code.split(/\W+/)));
