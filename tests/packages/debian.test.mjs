@@ -61,7 +61,7 @@ describe("the Debian package", () => {
     const save = (name, text) => writeFile(join(folder, "production", name), text);
     await mkdir(join(folder, "production"));
     for (const file of ["go_to_production.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
-    for (const name of ["install", "tokens", "configure", "certificate", "nginx", "backup", "restore", "adopt"])
+    for (const name of ["install", "tokens", "configure", "login", "certificate", "nginx", "backup", "restore", "adopt"])
       await save(name, namedBlock(guide, name));
     for (const name of ["check", "access", "schedule", "site", "retire"]) await save(name, namedBlock("docs/guides/status-page.md", name));
     await save("doctor", `${namedBlock(guide, "doctor").trim()} --ca /etc/ssl/streamld/fullchain.pem`);
@@ -71,6 +71,8 @@ describe("the Debian package", () => {
     assert.deepEqual(facts.trim().split("\n"), [
       "front page before the status page: streamld",
       "the application publishes: 201",
+      "north reads orders.north: 200 https://app.example",
+      "south reads orders.north: 403 https://app.example",
       ...["Service status", "streamld", "Service status"].map((title) => `title: ${title}`),
       "certbot: proof",
       'retired: "deleted":true',
@@ -83,7 +85,7 @@ describe("the Debian package", () => {
       'notes: "before the backup" "after the restore"',
       "restore from a directory of root: Permission denied",
       'notes on a new server: "before the backup"',
-      "SSE while stopped: 200",
+      "SSE while stopped: 200 https://app.example",
       "publish while stopped: 502",
     ]);
     assert.ok((await readFile(join(here, "../..", guide), "utf8")).split(/\s+/).length <= 1000, "the guide has at most 1,000 words");

@@ -28,12 +28,22 @@ visit() { curl -sS --path-as-is --cacert /etc/ssl/streamld/fullchain.pem "${@:2}
 status() { visit "$@" -o /dev/null -w '%{http_code}\n'; }
 title() { curl -fsSL --cacert /etc/ssl/streamld/fullchain.pem "$@" | grep -oP '(?<=<title>)[^<]*'; }
 token() { cut -d' ' -f1 "/etc/streamld/$1.token"; }
+from_page() { visit "$@" -H 'Origin: https://app.example' -o /dev/null -w '%{http_code} %header{access-control-allow-origin}\n'; }
+base64url() { basenc --base64url --wrap 0 | tr -d =; }
+sign_token() {
+    local signed
+    signed=$(printf '{"alg":"HS256"}' | base64url).$(printf '{"sub":"%s","exp":%d}' "$1" $((EPOCHSECONDS + 300)) | base64url)
+    echo "$signed.$(printf %s "$signed" | openssl dgst -sha256 -binary -hmac "$(</etc/streamld/jwt.key)" | base64url)"
+}
 
 run install tokens
 streamld token make --subscribe 'status.*' | tee /etc/streamld/user.token >>/etc/streamld/tokens
-run configure certificate nginx
+run configure login certificate nginx
 echo "front page before the status page: $(title https://events.example/)"
 echo "the application publishes: $(status /streams/orders.north/events --oauth2-bearer "$(token app)" --json 1)"
+for user in north south; do
+    echo "$user reads orders.north: $(from_page /streams/orders.north/events --oauth2-bearer "$(sign_token $user)")"
+done
 cp production/check /etc/streamld/check.sh
 run access schedule site
 cron
@@ -76,5 +86,5 @@ run adopt restore
 echo "notes on a new server: $(notes)"
 
 systemctl stop streamld
-echo "SSE while stopped: $(status /streams/status.checks/events -H 'Accept: text/event-stream')"
+echo "SSE while stopped: $(from_page /streams/status.checks/events -H 'Accept: text/event-stream')"
 echo "publish while stopped: $(status /streams/status.checks/events -H 'Accept: text/event-stream' --json 1)"
