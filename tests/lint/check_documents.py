@@ -41,6 +41,8 @@ def document_errors(root: Path, name: str) -> Iterator[str]:
         for link, anchor in LINK.findall(line):
             if error := target_error(path.parent / unquote(link) if link else path, link, anchor):
                 yield f"{name}:{number}: {error}"
+    if re.search(r"^ +EOF$", path.read_text(), re.MULTILINE):
+        yield f"{name}: an indented here-document does not end if a reader copies it from the file"
 
 
 def mention_errors(root: Path, name: str, files: list[str]) -> Iterator[str]:
@@ -87,6 +89,7 @@ def self_check() -> None:
         "heading.cpp": f'"see \\"Thrice\\" in {page}"',
         "bare.ts": "missing.md",
         "package.md": f"`{page}#thrice`",
+        "indented.md": "1. Run:\n   ```sh\n   cat <<EOF\n   EOF\n   ```\n",
     }
     with tempfile.TemporaryDirectory() as directory:
         (Path(directory) / "docs").mkdir()
@@ -94,7 +97,7 @@ def self_check() -> None:
             (Path(directory) / name).write_text(text)
         found = [error.split(": ")[0] for error in errors_in(Path(directory), list(files))]
     expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), INDEX,
-                "help.cpp", "split.cpp", "heading.cpp", "bare.ts", "package.md"]
+                "help.cpp", "split.cpp", "heading.cpp", "bare.ts", "package.md", "indented.md"]
     assert found == expected, f"the planted errors were not found: {found}"
 
 
