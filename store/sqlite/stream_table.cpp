@@ -1,7 +1,5 @@
 #include "store/sqlite/stream_table.hpp"
 
-#include "store/common/refusals.hpp"
-
 #include <algorithm>
 
 namespace streamld::store::sqlite {

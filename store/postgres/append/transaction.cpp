@@ -261,19 +261,13 @@ transactions::run(std::function<awaitable<void>(tx_handle&)> work, deadline_t de
     } catch (...) {
         fault = std::current_exception();
     }
-    if (!fault) {
-        auto commit = [own] { return own->commit(); };
-        co_await loop_.run<nothing>(std::move(commit));
-        co_return;
-    }
-    // The work's own exception is the one to tell, also where the roll-back came from the deadline.
     try {
-        auto roll_back = [own] { return own->roll_back(); };
-        co_await loop_.run<nothing>(std::move(roll_back));
+        auto finish = [own, fault] { return fault ? own->roll_back() : own->commit(); };
+        co_await loop_.run<nothing>(std::move(finish));
     } catch (const error&) {
-        std::rethrow_exception(fault);
+        if (!fault) throw; // The work's exception takes precedence over a failed rollback.
     }
-    std::rethrow_exception(fault);
+    if (fault) std::rethrow_exception(fault);
 }
 
 void transactions::close() noexcept {

@@ -105,17 +105,12 @@ awaitable<void> run_transaction(
     } catch (...) {
         fault = std::current_exception();
     }
-    if (!fault) {
-        co_await own->finish(session::ending::commit);
-        co_return;
-    }
-    // The work's own exception is the one to tell, also where the roll-back came from the deadline.
     try {
-        co_await own->finish(session::ending::roll_back);
+        co_await own->finish(fault ? session::ending::roll_back : session::ending::commit);
     } catch (const error&) {
-        std::rethrow_exception(fault);
+        if (!fault) throw; // The work's exception takes precedence over a failed rollback.
     }
-    std::rethrow_exception(fault);
+    if (fault) std::rethrow_exception(fault);
 }
 
 } // namespace streamld::store::sqlite

@@ -6,8 +6,6 @@
 #include "store/sqlite/retention/expiry_table.hpp"
 #include "store/sqlite/retention/sweeper.hpp"
 
-#include <algorithm>
-
 namespace streamld::store::sqlite {
 
 namespace {

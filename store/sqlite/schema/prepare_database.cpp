@@ -9,7 +9,6 @@
 #include <sys/vfs.h>
 #endif
 
-#include <algorithm>
 #include <filesystem>
 #include <thread>
 
