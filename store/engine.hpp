@@ -359,7 +359,8 @@ public:
     /// Does somebody wait for this stream's events? Only then are they worth a grown_stream's page.
     [[nodiscard]] virtual bool is_followed(std::string_view /*stream*/) noexcept { return false; }
 
-    /// A hint: these streams have (at least) these heads now, whoever published.
+    /// A hint: these streams have at least these heads now, whoever published. One call has all
+    /// changes of a poll, in no order, so that a replica can read new revocations before the rest.
     virtual void grown(std::vector<grown_stream> streams) noexcept = 0;
 
     /// Hints may have been missed: look at every stream.
@@ -477,7 +478,7 @@ public:
     virtual boost::asio::awaitable<std::vector<event_page>>
     read_many(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
 
-    // An engine that leaves out one of the following thirteen answers it with errc::unavailable.
+    // Unless engine.cpp has a fallback for it, an omitted operation throws errc::unavailable.
 
     /// The cost grows with the number of the stream's keys, not with that of its events.
     virtual boost::asio::awaitable<latest_offsets>

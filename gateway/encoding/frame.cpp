@@ -63,7 +63,7 @@ void append_text(std::string& out, std::string_view text) {
     append_data_lines(out, replace_invalid_utf8(text));
 }
 
-/// What was published by plain SQL was not checked when it was stored: it must not break a frame.
+/// A SQL publish does not apply all of our limits for JSON, so such an event is checked here.
 bool is_sound_json(const store::event_view& event) {
     if (!store::is_json_type(type_of(event))) return false;
     return event.is_checked || store::check_json(event.payload, store::json_depth_max);

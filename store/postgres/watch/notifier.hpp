@@ -1,8 +1,7 @@
 #pragma once
-// Tells the other gateways what this one has committed: NOTIFY, coalesced, after the commit and on
-// a connection of its own, since a transaction that notifies takes a lock of the whole database
-// when it commits. A hint only: what cannot be told is forgotten, and the others' polls find it.
-// The engine's loop.
+// Sends other gateways a NOTIFY for this gateway's commits and for those that it relays. It uses a
+// separate transaction, because one that notifies takes a server-wide lock when it commits. A lost
+// notification is harmless, because the gateways also poll. Runs on the engine's loop.
 
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/engine_loop.hpp"

@@ -9,12 +9,12 @@ namespace {
 using boost::asio::awaitable;
 using clock = std::chrono::steady_clock;
 
-// Limits the memory of a poll. Beyond it, the observer must check all streams. One call of grown()
-// must carry all changes, because they are not in commit order. If one of them is the stream that
-// revokes tokens, a replica or mirror delays the others until it has read the new revocations.
+// Limits the memory of a poll. Beyond it, the observer must check all streams, because the
+// changes cannot be divided among several calls of store_observer::grown().
 constexpr std::int64_t changed_max = 131'072;
 constexpr std::chrono::seconds poll_timeout{5};
-// The poller notifies other gateways for the relay even if the poll interval is shorter.
+// Publishers that omitted NOTIFY for the relay can commit late. The poller therefore notifies the
+// other gateways until the relay's pause has outgrown both this time and the poll interval.
 constexpr std::chrono::milliseconds relayed_pause_min{100};
 
 struct change_row {
@@ -147,7 +147,6 @@ awaitable<poller::position> poller::read_changes(connection& db, position since,
     }
     // A name in both lists belongs to a stream that was deleted and created again.
     changes_.report_deletions(std::move(deleted));
-    // While the relay shortens the polls, publishers may have omitted their notifications.
     const auto relayed_pause = std::max(engine_.options.poll_interval, relayed_pause_min);
     changes_.report_heads(std::move(grown), relay_.poll_pause() <= relayed_pause);
     co_return reached;

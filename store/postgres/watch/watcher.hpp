@@ -9,8 +9,8 @@
 //
 // Both pass the streams' new heads to the watcher. It drops those that it has reported already, or
 // that this engine has committed itself, and calls store_observer::grown() for the rest. In a
-// gateway, change_listener passes them to the fanout, and each shard's tail_follower then reads the
-// events. Runs on the engine's loop.
+// gateway, change_listener passes them to the fanout, which wakes each tail_follower and, for
+// patterns, journal_follower. Runs on the engine's loop.
 
 #include "store/incident_list.hpp"
 #include "store/options.hpp"

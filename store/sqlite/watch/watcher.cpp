@@ -14,9 +14,8 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-// Limits the memory of a poll. Beyond it, the observer must check all streams. One call of grown()
-// must carry all changes, because they are not in commit order. If one of them is the stream that
-// revokes tokens, a replica or mirror delays the others until it has read the new revocations.
+// Limits the memory of a poll. Beyond it, the observer must check all streams, because the
+// changes cannot be divided among several calls of store_observer::grown().
 constexpr std::int64_t report_max = 131'072;
 constexpr std::size_t reported_heads_max = 4096;
 

@@ -1,6 +1,6 @@
 #pragma once
 // Tells the observer which streams other programs have changed. In a gateway, change_listener
-// passes that to the fanout, and each shard's tail_follower then gets the events.
+// passes that to the fanout, which wakes each tail_follower and, for patterns, journal_follower.
 //
 // The triggers of sql/schema.sql give each changed stream a new change number. The watcher's thread
 // wakes when the -wal file is written, and after each poll interval. If PRAGMA data_version has

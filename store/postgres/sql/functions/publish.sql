@@ -98,6 +98,7 @@ $$;
 
 -- Sends the gateways a hint (store/postgres/watch/notifier.hpp). After 64 hints in a transaction it sends a final `*`, which
 -- makes them poll. The count is a local setting, so that a rollback undoes it together with the notifications.
+-- An application can set streamld.notify = 'off'. Gateways then find its events at their next poll.
 CREATE OR REPLACE FUNCTION streamld.notify_gateways(p_hint text)
 RETURNS void
 LANGUAGE plpgsql
