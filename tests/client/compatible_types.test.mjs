@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { format2Releases, samplePath } from "../support/releases.mjs";
+import { samplePath, typedReleases } from "../support/releases.mjs";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const now = path("../../web/client/dist/");
@@ -46,7 +46,7 @@ function assignments(commit) {
   });
 }
 
-const checks = format2Releases.flatMap(assignments);
+const checks = typedReleases.flatMap(assignments);
 
 function incompatibleNames(changedFiles = {}) {
   const root = path("compatibility_check.ts");
@@ -57,7 +57,7 @@ function incompatibleNames(changedFiles = {}) {
 }
 
 test("every export is compatible", () => {
-  assert.ok(checks.length > 100 * format2Releases.length, `${checks.length} checks`);
+  assert.ok(checks.length > 100 * typedReleases.length, `${checks.length} checks`);
   assert.deepEqual(incompatibleNames(), []);
 });
 
@@ -68,5 +68,5 @@ test("a widened option and a field that becomes optional are detected", () => {
 
   const names = incompatibleNames({ [`${now}types.d.ts`]: types });
 
-  for (const commit of format2Releases) assert.ok(names.includes(`Gap of ${commit}`) && names.includes(`SubscribeOptions of ${commit}`), `${names}`);
+  for (const commit of typedReleases) assert.ok(names.includes(`Gap of ${commit}`) && names.includes(`SubscribeOptions of ${commit}`), `${names}`);
 });

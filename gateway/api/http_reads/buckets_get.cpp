@@ -237,6 +237,8 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
     answer.set("Vary", read_varies_by);
     json_object body(answer.body);
     add_continuation(body, opened);
+    if (opened.request.pattern)
+        body.text("access", request.rights.fingerprint_for(opened.request.name()));
     read_notice notice = opened.notice();
 
     shard_services& shard = request.shard;
