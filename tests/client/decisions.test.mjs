@@ -1,14 +1,16 @@
 // engines: sqlite
 // builds: broad release
 //
-// The tables of the client's two pure decisions: where a reader goes, and what a connection does next.
+// The tables of the client's pure decisions: where a reader goes, what a connection does next, and what a token means.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { jwt } from "../support/credentials.mjs";
 import { importSource } from "./support/sources.mjs";
 
 const { place } = await importSource("subscriptions/placement.ts");
 const { chooseTransport } = await importSource("connection/transport_choice.ts");
+const { judgeToken } = await importSource("token_change.ts");
 const { begin } = await importSource("subscription_state.ts");
 
 function reader({ start = { last: 5 }, view = {}, subject = { stream: "s" }, staleness = "", filter, sharesEagerly = false, ...progress } = {}) {
@@ -103,6 +105,44 @@ describe("a connection", () => {
       assert.deepEqual(
         result.map((part) => Object.values(part).join(" ")),
         [after, action],
+      );
+    });
+});
+
+describe("a new token", () => {
+  /** `-` is no token, and `x1` an opaque one. Other words are JWTs, whose letters are the `sub`. `!` marks `renewToken()`. */
+  function tokenOf(word) {
+    const [, sub] = /^([a-z]*)/.exec(word);
+    if (word === "-") return undefined;
+    return sub === "x" ? word : jwt("HS256", "key", { sub: sub || undefined, jti: word });
+  }
+  const [writes, views, watches, links, presence] = ["rejectsWrites", "resetsViews", "refreshesWatches", "replacesLinks", "endsPresence"];
+  for (const [title, results, expected] of [
+    ["is a logout", "ann -!", [writes, views, watches, links, presence]],
+    ["is a logout after the token has lapsed", "x1 - -!", [writes, views, watches]],
+    ["is no second logout", "ann -! -!", []],
+    ["is no logout for a visitor", "- -!", []],
+    ["is no logout if the client has asked by itself", "ann -", [links, presence]],
+    ["has another sub", "ann bob", [writes, views, watches, links, presence]],
+    ["has another sub after a logout", "ann -! bob!", [writes, views, watches, links]],
+    ["has another sub after an opaque token", "ann x1 bob", [writes, views, watches, links]],
+    ["is the first after a logout", "ann -! - ann2", [views, watches, links]],
+    ["is opaque and requested", "x1 x2!", [views, watches, links]],
+    ["lacks a sub and is requested", "1 2!", [views, watches]],
+    ["follows one without a sub and is requested", "1 ann!", [views, watches, links, presence]],
+    ["is opaque and automatic", "x1 x2", [links]],
+    ["is unchanged", "x1 x1!", []],
+    ["has the same sub", "ann ann2!", []],
+    ["has the same sub after a lapse", "ann - ann2", [watches, links]],
+    ["is a visitor's first login", "- ann!", [watches, links]],
+    ["is the first result", "ann!", []],
+  ])
+    it(title, () => {
+      let [change, history] = [];
+      for (const word of results.split(" ")) [change, history] = judgeToken(tokenOf(word.replace("!", "")), word.endsWith("!"), history);
+      assert.deepEqual(
+        Object.keys(change).filter((effect) => change[effect]),
+        expected,
       );
     });
 });

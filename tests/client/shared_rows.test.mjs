@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: broad release
 //
-// Views with the same client, source and filters share the rows of a table.
+// Views with the same client, source and filters share the download of a table, but not its row objects.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -17,6 +17,7 @@ import { publish, subscriptionCount } from "../support/http.mjs";
 import { secret } from "../support/revocations.mjs";
 import { until, within } from "../support/wait.mjs";
 import { Backend, startRoomGateway } from "./support/rooms.mjs";
+import { spiedNetwork } from "./support/spied_network.mjs";
 import { mountTable } from "./support/views.mjs";
 
 const put = (gateway, stream, key, row) => publish(gateway, stream, row, { query: `?key=${key}` });
@@ -28,7 +29,8 @@ for (const transport of allTransports) {
     for (const kind of ["stream", "pattern"])
       it(`a later view of a ${kind} has the same rows, includes what was stored before it, and outlasts the first`, async (t) => {
         const source = kind === "stream" ? kind : { match: `${kind}*` };
-        const client = connect(t, gateway, { transport });
+        const network = spiedNetwork();
+        const client = connect(t, gateway, { transport, ...network.options });
         await put(gateway, kind, "a", [1]);
         const first = mountTable(t, client, source);
         await first.shows("1");
@@ -41,8 +43,8 @@ for (const transport of allTransports) {
         await Promise.all([first.shows("1,2"), second.shows("1,2")]);
 
         assert.deepEqual(second.shown, ["loading", "1,2"]);
-        assert.ok([...second.store.getSnapshot().rows.values()].includes(row), "the row was downloaded again");
-        assert.equal(second.store.getSnapshot().rows, first.store.getSnapshot().rows);
+        assert.equal(network.payloads.filter((text) => text === "[1]").length, 1, "the row was downloaded again");
+        assert.ok([...first.store.getSnapshot().rows.values()].includes(row), "an unchanged row is another object");
         assert.deepEqual([...states], ["live"]);
         stopRecording();
         first.unmount();
@@ -131,7 +133,8 @@ describe("a shared table", () => {
   const gateway = sharedGateway();
 
   it("serves filters that differ only in their order", async (t) => {
-    const client = connect(t, gateway);
+    const network = spiedNetwork();
+    const client = connect(t, gateway, network.options);
     await put(gateway, "ordered", "a", { x: 1, y: 2 });
     const filters = [
       { key: "a", where: { x: 1, y: 2 } },
@@ -141,7 +144,32 @@ describe("a shared table", () => {
 
     await until(() => views.every((view) => view().rows.size === 1), "the row");
 
-    assert.equal(views[0]().rows, views[1]().rows);
+    assert.equal(network.payloads.length, 1);
+  });
+
+  it("gives each view its own rows, which the page can change", async (t) => {
+    const client = connect(t, gateway);
+    const text = '{"price":3,"sizes":[{"grams":100}],"__proto__":{"own":true}}';
+    await put(gateway, "copied", "loaded", text);
+    const rowsOf = async (count, { store } = mountTable(t, client, "copied")) => {
+      await until(() => store.getSnapshot().rows.size === count, "the rows");
+      return [...store.getSnapshot().rows.values()];
+    };
+    const [table, dialog] = [mountTable(t, client, "copied"), mountTable(t, client, "copied")];
+    const synced = [];
+    const to = { begin() {}, write: ({ value }) => synced.push(value), commit() {}, markReady() {} };
+    t.after(streamCollectionOptions({ client, stream: "copied", getKey: () => (synced.length ? "live" : "loaded") }).sync.sync(to));
+    await rowsOf(1, dialog);
+    await put(gateway, "copied", "live", text);
+
+    for (const row of [...(await rowsOf(2, dialog)), ...synced]) {
+      row.price = 300;
+      row.sizes[0].grams = 0;
+      Object.values(row).at(-1).own = false;
+    }
+
+    assert.equal(synced.length, 2);
+    assert.deepEqual([...(await rowsOf(2, table)), ...(await rowsOf(2))], Array(4).fill(JSON.parse(text)));
   });
 
   it("updates the other views if one of them throws", async (t) => {

@@ -29,10 +29,13 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties = `
-  addresses allowance canFallBack canRenew delayMs feeds forgetNames forgetPresence gatherSoon hasReceived interrupt
-  isAccepted isAnswered isBehind isMerged lacksEpoch lastTransport mayBeBlocked mayLoadInBulk newerThan nextRef
-  nextStart onLoad openFeeds openQueued progress readers requests restart sentWith subject subscriptions tokenCalls
-  topic upstream usesHttp wasAccepted`;
+  addresses allowance authorOf canFallBack canRenew canShare canSkip currentForWrite delayMs endsPresence enterAgain
+  feeds forUpload forgetNames forgetPresence gatherSoon handOut hasBacklog hasReceived identified interrupt isAccepted
+  isAnswered isAvailable isBehind isLoggedOut isMerged isSetAside lacksEpoch lastTransport mayBeBlocked mayLoadInBulk
+  meetGap newerThan nextRef nextStart oldestPayload onAlive onLoad onMessage onReady onToken openFeeds openQueued
+  progress readers refuseLargest rejectBefore rejectsWrites renewPresence replacesLinks requests resetIfDone restart
+  retryLater sentWith setToken skipBacklog subject subscriptions tellInTurn tokenCalls topic trackCompleteness
+  upstream usesHttp waitForStart wasAccepted`;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {

@@ -14,11 +14,15 @@ import { generator } from "../../support/random.mjs";
 import { until, within } from "../../support/wait.mjs";
 import { viewKinds } from "./chaos_views.mjs";
 import { Backend, startRoomGateway } from "./rooms.mjs";
+import { sharedOptions } from "./shared_worker.mjs";
+import { spiedNetwork } from "./spied_network.mjs";
 
 const steps = 60;
 const tokenLifetime = 3;
 /** The gateway checks tokens four times per second, and a busy machine delays that. */
 const accessMarginMs = 2000;
+
+const subjectOf = (token) => token && JSON.parse(Buffer.from(token.split(".")[1], "base64url")).sub;
 
 export class ChaosRun {
   #random;
@@ -32,9 +36,11 @@ export class ChaosRun {
   #requests = 0;
   /** Counts the failed token requests, logins and invitations. An operation that began before one can be refused. */
   #disruptions = 0;
-  /** While the user is logged out: the result of the token function, and the views that have opened since. */
+  /** While the user is logged out: the guest's `sub`, if any, the token function, and the views that have opened since. */
   #guest;
   #counter = 2;
+  #network = spiedNetwork();
+  #isShared;
 
   constructor(seed) {
     this.#random = generator(seed);
@@ -50,7 +56,10 @@ export class ChaosRun {
     this.proxy = await CutProxy.open(t, new URL(await startCompanyProxy(t, this.gateway, { errorStatus })));
     this.#backend.lifetime = tokenLifetime;
     const token = (names) => (this.#guest ? this.#guest.token() : this.#backend.authorize(names));
-    this.client = connect(t, this.proxy, { transport, [this.#option]: token });
+    const { options } = this.#network;
+    this.#isShared = transport === "shared";
+    const route = this.#isShared ? sharedOptions(t, this.proxy, options) : { transport, ...options };
+    this.client = connect(t, this.proxy, { ...route, [this.#option]: token });
     t.after(() => {
       for (const view of this.#views) view.close();
     });
@@ -123,7 +132,7 @@ export class ChaosRun {
   }
 
   #publish(room) {
-    const entry = { room, value: ++this.#counter, disruptions: this.#disruptions };
+    const entry = { room, value: ++this.#counter, disruptions: this.#disruptions, user: this.#guest ? this.#guest.user : "ann" };
     entry.settled = this.client.publish(`room.${room}`, entry.value, { key: `${entry.value % 3}` }).then(
       () => Object.assign(entry, { isStored: true }),
       (error) => Object.assign(entry, { error }),
@@ -161,15 +170,33 @@ export class ChaosRun {
   /** The page continues without a token, or as a user who has no rooms. */
   async #logOut() {
     const stranger = Object.assign(new Backend(), { user: "bob" });
-    this.#guest = { token: this.#random.chance(0.5) ? stranger.token : () => null, views: [] };
-    await this.#renew();
+    await this.#changeUser({ ...(this.#random.chance(0.5) ? stranger : { token: () => null }), views: [] });
     this.#openAgain();
   }
 
   async #logIn() {
-    for (const { kind, received } of this.#guest?.views ?? []) assert.deepEqual(received, [], `a ${kind} has the previous user's data`);
-    this.#guest = undefined;
-    await this.#renew();
+    for (const { kind, received, values } of this.#guest.views)
+      assert.deepEqual([...received, ...(values?.() ?? [])], [], `a ${kind} has Ann's data`);
+    await this.#changeUser(undefined);
+  }
+
+  async #changeUser(guest) {
+    const outlived = this.#publishes.filter(({ user }) => user || guest);
+    const watches = [...this.#views].filter(({ calls }) => calls).map((view) => [view, view.calls()]);
+    this.#guest = guest;
+    const renewal = this.#renew();
+    if (this.#random.chance(0.5)) this.#publish(this.#room());
+    await renewal;
+
+    for (const entry of outlived.filter(({ isOutlived }) => !isOutlived))
+      Object.assign(entry, { isOutlived: true, attempts: this.#attemptsOf(entry).length });
+    for (const view of [...this.#views].filter(({ values }) => values)) {
+      assert.deepEqual(view.values(), [], `a ${view.kind} has the previous user's data`);
+      view.received.length = 0;
+      guest?.views.push(view);
+    }
+    await within(Promise.all(outlived.map(({ settled }) => settled)), "the end of the previous user's publishes");
+    await until(() => watches.every(([view, calls]) => view.calls() > calls || view.state() === "closed"), "a call of each watch");
   }
 
   async #renew() {
@@ -250,9 +277,23 @@ export class ChaosRun {
   #checkPublishes(logs) {
     for (const entry of this.#publishes) {
       const copies = logs.get(entry.room).filter(({ payload }) => payload === entry.value).length;
-      if (entry.error) this.#assertExcused(entry, entry.error, `publish ${entry.value}`);
+      if (entry.error?.code === "user-changed") assert.ok(entry.isOutlived, `publish ${entry.value} was rejected without a change of user`);
+      else if (entry.error) this.#assertExcused(entry, entry.error, `publish ${entry.value}`);
+      this.#checkAttempts(entry);
       assert.ok(copies === 1 || (copies === 0 && (entry.error || entry.mayBeLost)), `publish ${entry.value} is stored ${copies} times`);
     }
+  }
+
+  #attemptsOf({ value }) {
+    return this.#network.publishes.filter(({ payload }) => payload === value);
+  }
+
+  /** The publishes of an anonymous guest continue when Ann returns. */
+  #checkAttempts(entry) {
+    const attempts = this.#attemptsOf(entry);
+    for (const { token } of attempts) assert.equal(subjectOf(token), entry.user ?? (token && "ann"), `the user of publish ${entry.value}`);
+    // A worker hears of the change a little later than its page.
+    if (entry.isOutlived && !this.#isShared) assert.equal(attempts.length, entry.attempts, `publish ${entry.value} was sent after its user had left`);
   }
 
   async #checkView(view, logs) {

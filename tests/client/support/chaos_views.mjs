@@ -29,7 +29,15 @@ function watch(store, valuesOf, difference) {
   const received = [];
   const close = store.subscribe((snapshot) => received.push(...valuesOf(snapshot)));
   const { getSnapshot } = store;
-  return { received, close, state: () => getSnapshot().state, error: () => getSnapshot().error, difference: (log) => difference(getSnapshot(), log) };
+  const values = () => [...valuesOf(getSnapshot())];
+  return {
+    received,
+    values,
+    close,
+    state: () => getSnapshot().state,
+    error: () => getSnapshot().error,
+    difference: (log) => difference(getSnapshot(), log),
+  };
 }
 
 const list = (client, stream) =>
@@ -52,13 +60,16 @@ function table(client, source) {
 function query(client, stream, readLog) {
   let events = [];
   let status = { state: "connecting" };
+  let calls = 0;
   const refresh = async ({ signal }) => {
+    calls += 1;
     const log = await readLog();
     signal.throwIfAborted();
     events = log;
   };
   return {
     received: [],
+    calls: () => calls,
     close: watchStreams(stream, refresh, { client, interval: 20, onStatus: (next) => (status = next) }),
     state: () => status.state,
     error: () => status.state === "closed" && status.error,

@@ -1,9 +1,9 @@
 import { callOut } from "./callout.js";
 import type { Connection } from "./connection/connection.js";
-import type { Token } from "./credentials.js";
-import { StreamldError } from "./errors.js";
+import type { Author, Token } from "./credentials.js";
+import { StreamldError, userChanged } from "./errors.js";
 import { judgeFailure } from "./failures.js";
-import { Http } from "./http.js";
+import { type Ask, Http } from "./http.js";
 import { readEvents, readMatching } from "./pages.js";
 import { PatternReader } from "./pattern_reader.js";
 import { publishMany } from "./publish_many.js";
@@ -13,6 +13,7 @@ import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
 import { ConnectionSet } from "./subscriptions/connection_set.js";
+import type { TokenChange } from "./token_change.js";
 import type { Settings } from "./transports.js";
 import type {
   AddressedEvent,
@@ -41,7 +42,7 @@ import type {
   Subscription,
 } from "./types.js";
 import { deleteStream, listRules, ruleName, ruleUrl, streamUrl } from "./upkeep.js";
-import { type Answer, toJson } from "./wire.js";
+import { type Answer, type Request, toJson } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
 
@@ -54,6 +55,8 @@ export function createClient<Streams extends object = AnyStreams>(
 
 class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   readonly renewalListeners = new Set<() => void>();
+  readonly tokenListeners = new Set<(change: TokenChange) => void>();
+  generation = 0;
   readonly #settings: Settings;
   readonly #connections: ConnectionSet;
   readonly #main: Connection;
@@ -61,6 +64,8 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   readonly #readers = new Set<Reader>();
   /** The names of each pending call that makes plain requests. */
   readonly #calls = new Set<readonly string[]>();
+  /** The pending writes that make plain requests. The main connection has the others. */
+  readonly #httpWrites = new Map<AbortController, Author>();
   readonly #listeners = new Set<(status: ConnectionStatus) => void>();
   readonly #over = new AbortController();
   readonly #name = `${Date.now().toString(36)}-${Math.random().toString(36).slice(2)}`;
@@ -74,14 +79,17 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
         ...[...this.#calls].flat(),
         ...this.#main.requests.names,
       ],
-      onToken: (token, previous) => {
-        for (const connection of this.#connections.all) connection.setToken(token, previous);
-      },
+      onToken: (token, change) => this.#setToken(token, change),
       closed: this.#over.signal,
     });
     this.#connections = new ConnectionSet(this.#settings, () => this.#tellStatus());
     this.#main = this.#connections.main;
     this.#watchSurroundings();
+  }
+
+  /** Vue does not wrap an object with its own tag in a proxy, which would lack the private members. */
+  get [Symbol.toStringTag](): string {
+    return "Client";
   }
 
   subscribe<Payload = unknown>(
@@ -129,7 +137,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   ) {
     this.#requireUrl();
     return publishMany(events, idempotencyKey, {
-      ask: (streams, work) => this.#ask(streams, work),
+      write: (streams, run) => this.#writeOverHttp(streams, run),
       hold: (streams) => this.#hold(streams),
       settings: this.#settings,
       signals: [signal, this.#over.signal],
@@ -138,11 +146,12 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
 
   publishEach(stream: string, source: PublishSource, options: PublishEachOptions = {}) {
     const started = this.#hold([stream]);
-    const publish = async (http: Http) => {
-      await started;
-      return publishEach(http, stream, source, options, this.#over.signal);
-    };
-    return this.#ask([stream], publish, false);
+    const publish = (ask: Ask, left: AbortSignal) =>
+      ask(async (http) => {
+        await started;
+        return publishEach(http, stream, source, options, [this.#over.signal, left]);
+      });
+    return this.#writeOverHttp([stream], publish, false);
   }
 
   async closeStream(
@@ -160,7 +169,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   }
 
   async deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
-    const existed = await this.#ask([stream], (http) => deleteStream(http, stream, options));
+    const existed = await this.#administer(stream, (http) => deleteStream(http, stream, options));
     this.#main.requests.forgetPresence(stream);
     return existed;
   }
@@ -168,11 +177,13 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   async setRetention(target: RetentionTarget, retention: Retention): Promise<void> {
     const headers = { "Content-Type": "application/json" };
     const put = { method: "PUT", headers, body: JSON.stringify(retention) };
-    await this.#ask([ruleName(target)], (http) => http.ask(ruleUrl(http, target), undefined, put));
+    await this.#administer(ruleName(target), (http) =>
+      http.ask(ruleUrl(http, target), undefined, put),
+    );
   }
 
   removeRetention(target: RetentionTarget): Promise<void> {
-    return this.#ask([ruleName(target)], (http) =>
+    return this.#administer(ruleName(target), (http) =>
       http.ask(ruleUrl(http, target), undefined, { method: "DELETE" }),
     );
   }
@@ -191,21 +202,20 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
     this.#requireUrl();
     const request = { "@type": "SaveOffset", stream, consumer, offset } as const;
-    const saved = (await this.#main.requests.send(request)) as OffsetSaved;
+    const saved = (await this.#send(stream, request)) as OffsetSaved;
     return { offset: saved.offset, advanced: saved.advanced };
   }
 
   async savePosition(match: string, consumer: string, position: string): Promise<PositionSaved> {
     this.#requireUrl();
     const request = { "@type": "SaveOffset", match, consumer, position } as const;
-    const saved = (await this.#main.requests.send(request)) as PositionSaved;
+    const saved = (await this.#send(match, request)) as PositionSaved;
     return { position: saved.position, advanced: saved.advanced };
   }
 
   async renewToken(): Promise<void> {
     const { credentials } = this.#settings;
-    credentials.forgetNames(); // They may be those of the previous user.
-    await credentials.newerThan();
+    await credentials.renew();
     if (!credentials.canRenew) return;
     for (const listener of [...this.renewalListeners])
       if (this.renewalListeners.delete(listener)) callOut(listener, undefined);
@@ -237,6 +247,19 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     this.#connections.leave(reader);
   }
 
+  #setToken(token: Token, change: TokenChange): void {
+    if (change.resetsViews) this.generation += 1;
+    if (change.rejectsWrites) {
+      this.#main.requests.rejectBefore(token.call);
+      for (const [write, { call }] of this.#httpWrites)
+        if (call < token.call) write.abort(userChanged());
+    }
+    for (const connection of this.#connections.all) connection.setToken(token, change);
+    // A listener can add and remove others.
+    for (const listener of [...this.tokenListeners])
+      if (this.tokenListeners.has(listener)) callOut(listener, change);
+  }
+
   #begin<Kind extends Reader>(reader: Kind, signal: AbortSignal | undefined): Kind {
     this.#throwIfUnusable();
     const forget = () => this.#readers.delete(reader);
@@ -252,6 +275,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   async #ask<Result>(
     names: readonly string[],
     work: (http: Http) => Promise<Result>,
+    getToken = () => this.#settings.credentials.current(names),
     canRepeat = true,
   ): Promise<Result> {
     this.#throwIfUnusable();
@@ -260,8 +284,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     const attempt = ({ text }: Token) => work(new Http(this.#settings, text));
     this.#calls.add(names);
     try {
-      // A request that cannot be repeated must not use a cached token, which may have expired.
-      const token = await (canRepeat ? credentials.current(names) : credentials.newerThan());
+      const token = await getToken();
       return await attempt(token).catch(async (error: StreamldError) => {
         const hasOldToken = token.call <= calls;
         if (judgeFailure(`${error?.code}`, { canRenew, hasOldToken }) !== "renew") throw error;
@@ -279,6 +302,43 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     } finally {
       this.#calls.delete(names);
     }
+  }
+
+  /** Runs a write that makes plain requests with `ask`. If its user leaves, it rejects, and `left` aborts. */
+  async #writeOverHttp<Result>(
+    names: readonly string[],
+    run: (ask: Ask, left: AbortSignal) => Promise<Result>,
+    canRepeat = true,
+  ): Promise<Result> {
+    this.#throwIfUnusable();
+    const { credentials } = this.#settings;
+    const write = new AbortController();
+    const { signal } = write;
+    const ask: Ask = (work) =>
+      this.#ask(
+        names,
+        (http) => (signal.aborted ? Promise.reject(signal.reason) : work(http)),
+        // A request that cannot be repeated must not use a cached token, which may have expired.
+        () => (canRepeat ? credentials.currentForWrite(names) : credentials.newerThan()),
+        canRepeat,
+      );
+    this.#httpWrites.set(write, credentials.authorOf(names, !canRepeat));
+    return new Promise<Result>((resolve, reject) => {
+      signal.onabort = () => reject(signal.reason);
+      run(ask, signal).then(resolve, reject);
+    }).finally(() => this.#httpWrites.delete(write));
+  }
+
+  #administer<Result>(name: string, work: (http: Http) => Promise<Result>): Promise<Result> {
+    return this.#writeOverHttp([name], (ask) => ask(work));
+  }
+
+  /** Sends a write over the main connection. */
+  #send(name: string, request: Request, signal?: AbortSignal, hold?: Promise<unknown>) {
+    const author = this.#settings.credentials.authorOf([name]);
+    const { identified } = author;
+    const ready = hold && identified ? Promise.all([hold, identified]) : (hold ?? identified);
+    return this.#main.requests.send(request, signal, ready, author);
   }
 
   /** Returns what a publish to these streams has to wait for, so that the earlier subscriptions receive it. */
@@ -300,7 +360,8 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     const end = close && { close };
     // A replayed publish would not tie the key to the new connection.
     const once = !rest.untilDisconnect && { idempotencyKey };
-    return (await this.#main.requests.send(
+    return (await this.#send(
+      stream,
       { "@type": "Publish", stream, payload, ...rest, ...end, ...once },
       signal,
       this.#hold([stream]),

@@ -4,7 +4,8 @@ import { ExternalStore } from "./external_store.js";
 import { withStale } from "./incomplete.js";
 import { pageClient } from "./page_client.js";
 import { locateRow } from "./row_id.js";
-import type { TimedRow } from "./tables/mirror.js";
+import { copyPayload } from "./tables/copy_payload.js";
+import type { Change, TimedRow } from "./tables/mirror.js";
 import { type RowChange, RowSnapshots } from "./tables/row_snapshots.js";
 import { TableHandle } from "./tables/shared_table.js";
 import type {
@@ -119,7 +120,7 @@ class Collection<Row>
   /** Oldest first. */
   readonly #changes = new Set<RowChange<TimedRow<Row>>>();
   #handle: TableHandle<Row> | undefined;
-  /** They outlast their mirror, so that a table which comes back does not flicker. */
+  /** This view's own copies of the rows. They outlast their mirror, so that a table which comes back does not flicker. */
   #stored: RowSnapshots<TimedRow<Row>> | undefined;
   #losses: Incomplete;
   #error: Error | undefined;
@@ -153,6 +154,7 @@ class Collection<Row>
     publish: (stream: string, key: string) => Promise<Published>,
   ): Promise<Written> {
     const [stream, key] = locateRow(this.#source, id);
+    this.adoptUser();
     // A listener may make another change, which must not be published before this one.
     const published = write ? undefined : publish(stream, key);
     if (write) signal?.throwIfAborted();
@@ -180,7 +182,7 @@ class Collection<Row>
 
   protected clear(): void {
     this.stop();
-    this.#stored = this.#losses = undefined;
+    this.#stored = this.#losses = this.#error = undefined;
     this.#changes.clear();
     this.view = this.#look();
   }
@@ -199,14 +201,24 @@ class Collection<Row>
     };
     if (this.#handle) this.stop();
     this.#error = undefined;
+    let copied: ReadonlyMap<string, TimedRow<Row>> | undefined;
+    const onChanges = (changes: readonly Change<Row>[]) => {
+      const mirror = this.#handle?.table?.mirror;
+      if (!mirror) return;
+      const { rows } = mirror;
+      // After a load, the changes include every row.
+      if (rows !== copied) this.#stored = new RowSnapshots();
+      copied = rows;
+      for (const { key } of changes) {
+        const row = rows.get(key);
+        this.#stored?.set(key, row && { ...row, payload: copyPayload(row.payload) });
+      }
+      this.#losses = mirror.losses;
+      this.notifySoon();
+    };
     try {
-      this.readBy = this.client;
-      this.#handle = new TableHandle<Row>(this.readBy, this.#source, this.#options, {
-        onChanges: () => {
-          this.#stored = this.#handle?.table?.snapshots;
-          this.#losses = this.#handle?.table?.mirror.losses;
-          this.notifySoon();
-        },
+      this.#handle = new TableHandle<Row>(this.client, this.#source, this.#options, {
+        onChanges,
         onState: () => this.notifySoon(),
         onError,
       });
@@ -221,7 +233,7 @@ class Collection<Row>
 
   #look(previous?: CollectionView<Row>): CollectionView<Row> {
     const changes = [...this.#changes];
-    const column = (this.#stored ?? new RowSnapshots<TimedRow<Row>>(new Map())).take(changes);
+    const column = (this.#stored ?? new RowSnapshots<TimedRow<Row>>()).take(changes);
     let pending: Set<string> | undefined;
     const error = this.#error;
     const state = this.#handle?.state ?? (error ? "closed" : "connecting");

@@ -1,4 +1,5 @@
 import { nextTask, withTimeout } from "./timers.js";
+import { claimsOf, judgeToken, type TokenChange, type TokenHistory } from "./token_change.js";
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
@@ -8,6 +9,8 @@ const tokenTimeout = 30_000;
 const delayMax = 2 ** 31 - 1;
 /** `authorize` also receives this many recent names, so that a page which alternates between them keeps its token. */
 const recentNamesMax = 16;
+/** While the token function fails, writes call it at most this often. */
+const writeRetryMs = 1000;
 
 export interface Token {
   readonly text: string | undefined;
@@ -17,11 +20,18 @@ export interface Token {
   readonly names?: ReadonlySet<string> | undefined;
 }
 
+/** The user to whom a write belongs. */
+export interface Author {
+  /** The number of the call of the token function that returns this user. If that call fails, it is the last user. */
+  call: number;
+  /** Defined if the write has to wait for that call. It never rejects. */
+  readonly identified?: Promise<unknown>;
+}
+
 export interface CredentialsHost {
   /** The streams and patterns of all open subscriptions, presence keys and pending calls. */
   names(): string[];
-  /** `previous` is the last result of the function, even if the gateway has rejected it. */
-  onToken(token: Token, previous?: Token): void;
+  onToken(token: Token, change: TokenChange): void;
   /** After a logout has closed the client, its token function can return the next user's token. */
   readonly closed: AbortSignal;
 }
@@ -41,7 +51,12 @@ export class Credentials {
   readonly #host: CredentialsHost;
   #running: (Pick<Token, "names"> & { readonly result: Promise<Token> }) | undefined;
   #next: Promise<Token> | undefined;
-  #previous: Token | undefined;
+  #history: TokenHistory | undefined;
+  /** The user whom the newest `renew` returns. */
+  #renewal: Author = { call: 0 };
+  /** The authors that wait for a call which their own write needs. */
+  readonly #asking = new Set<Author>();
+  #writesAskAt = 0;
   /** The names of the last call of `authorize`. Those that were still in use come last. */
   #recent: readonly string[] = [];
 
@@ -61,6 +76,12 @@ export class Credentials {
     return this.#running && covers(this.#running, names) ? this.#running.result : this.newerThan();
   }
 
+  /** As `current`, but a write must not use the token that an unfinished `renew` replaces. */
+  async currentForWrite(names: readonly string[]): Promise<Token> {
+    if (this.#renewal.call > this.#finishedCalls) await this.#renewal.identified;
+    return this.current(names);
+  }
+
   /** Returns a token from a later call than this one. By default, that call has not started yet. */
   async newerThan(call = this.calls): Promise<Token> {
     if (this.token && this.token.call > call) return this.token;
@@ -70,6 +91,32 @@ export class Credentials {
       .then(nextTask)
       .then(() => this.#call());
     return this.#next;
+  }
+
+  /** Calls the function at the request of the page, whose user may have changed. */
+  renew(): Promise<Token> {
+    this.forgetNames(); // They may be those of the previous user.
+    // These writes precede the change, although the calls that they wait for can return the next user.
+    for (const author of this.#asking) author.call = Math.min(author.call, this.#finishedCalls);
+    const result = this.newerThan();
+    if (this.canRenew) this.#renewal = { call: this.calls + 1, identified: result.catch(() => {}) };
+    return result;
+  }
+
+  /** Returns the author of a write that begins now. It asks for a token at once, because a later one may be another user's. */
+  authorOf(names: readonly string[], needsNewToken = false): Author {
+    if (this.#renewal.call > this.#finishedCalls) return this.#renewal;
+    const suffices = (token?: Pick<Token, "names">) =>
+      !needsNewToken && token && covers(token, names);
+    if (!this.canRenew || suffices(this.token) || Date.now() < this.#writesAskAt)
+      return { call: this.#finishedCalls };
+    const call = this.calls + (suffices(this.#running) ? 0 : 1);
+    const identified = this.newerThan(call - 1)
+      .catch(() => (this.#writesAskAt = Date.now() + writeRetryMs))
+      .then(() => this.#asking.delete(author));
+    const author: Author = { call, identified };
+    this.#asking.add(author);
+    return author;
   }
 
   /** Forgets a token that the gateway has rejected, unless it has been replaced or cannot be. */
@@ -83,26 +130,35 @@ export class Credentials {
     this.#recent = names ? this.#recent.filter((name) => !names.includes(name)) : [];
   }
 
+  get #finishedCalls(): number {
+    return this.calls - (this.#running ? 1 : 0);
+  }
+
   #call(): Promise<Token> {
     const { token, authorize } = this.#options;
     this.#next = undefined;
     this.#host.closed.throwIfAborted();
     const call = ++this.calls;
     const names = authorize && this.#nextNames();
-    const result = fetchToken(names ? () => authorize([...names].sort()) : token)
-      .finally(() => {
+    const result = fetchToken(names ? () => authorize([...names].sort()) : token).then(
+      (text) => {
         this.#running = undefined;
-      })
-      .then((text) => {
         this.#host.closed.throwIfAborted();
+        const [change, history] = judgeToken(text, call <= this.#renewal.call, this.#history);
+        if (!text || change.endsPresence) this.forgetNames();
         const fetched = { text, call, names };
-        if (!text || endsSession(fetched, this.#previous)) this.forgetNames();
+        this.#history = history;
+        this.#writesAskAt = 0;
         this.token = fetched;
-        this.#host.onToken(fetched, this.#previous);
-        this.#previous = fetched;
+        this.#host.onToken(fetched, change);
         return fetched;
-      });
-    result.catch(() => this.forgetNames()); // The backend may have rejected one of them.
+      },
+      (error) => {
+        this.#running = undefined;
+        this.forgetNames(); // The backend may have rejected one of them.
+        throw error;
+      },
+    );
     this.#running = { names, result };
     return result;
   }
@@ -137,24 +193,4 @@ export function renewalDelay(token: string | undefined, now: number): number | u
   if (typeof exp !== "number") return undefined;
   const left = exp * 1000 - now;
   return left < 1000 ? undefined : Math.min(left - Math.min(renewalMargin, left / 4), delayMax);
-}
-
-/** JWTs with the same `sub` have the same identity. Any other token is an identity of its own. */
-export function identityOf(token: string | undefined): string | undefined {
-  const claims = claimsOf(token);
-  return claims ? ` ${claims.sub}` : token; // No token contains a space.
-}
-
-/** True for a logout and for another user's JWT, but not for a login or the rotation of a static token. */
-export const endsSession = (token: Token, previous = token): boolean =>
-  identityOf(token.text) !== identityOf(previous.text) &&
-  (!token.text || !!claimsOf(previous.text));
-
-/** Returns undefined if the token is not a JWT. */
-export function claimsOf(token = ""): { exp?: unknown; sub?: unknown } | undefined {
-  try {
-    return JSON.parse(atob(token.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? ""));
-  } catch {
-    return undefined;
-  }
 }

@@ -4,6 +4,7 @@ import type { FailedBatch, Gap, PublishedBatch, StoredRange } from "./types.js";
  * An error from the gateway or the client. `code` is one of:
  * - an error slug of the gateway, such as `forbidden`, `invalid-payload` or `payload-too-large`;
  * - `closed`: the client was closed;
+ * - `user-changed`: the user logged out or changed before a write was confirmed. It may have been stored;
  * - `gap`: the error is a GapError;
  * - `unreachable`: a read, deletion, retention call or `publishEach` got no response. The client does not retry these;
  * - `http-` and a status, such as `http-413`: a proxy rejected the request.
@@ -40,6 +41,9 @@ export class GapError extends StreamldError {
     this.gap = gap;
   }
 }
+
+export const userChanged = (): StreamldError =>
+  new StreamldError("user-changed", "the user changed before the write was confirmed");
 
 /** The reason reported for a network error. Browsers give few details, and each words them differently. */
 export const unreachable = "no connection to the gateway";

@@ -1,7 +1,7 @@
 // What lists and tables have in common: the store interface of React's useSyncExternalStore, Svelte and Vue.
 
 import { callOut } from "./callout.js";
-import { reopenAfterRenewal } from "./renewals.js";
+import { afterRenewal, generationOf, isRefusal, onTokenChange } from "./renewals.js";
 import type { Cancel } from "./timers.js";
 
 /** Listeners are called at most once per frame. */
@@ -12,18 +12,21 @@ const lingerMs = 1000;
 export abstract class ExternalStore<View, Client extends object | undefined> {
   protected abstract view: View;
   protected abstract readonly client: Client;
-  /** The client that has read the view's data. */
-  protected readBy: Client | undefined;
+  /** The client to which the view's data belongs, and its generation at that time. */
+  #owner: Client | undefined;
+  #generation: number | undefined;
   readonly #listeners = new Set<() => void>();
   #notifyTimer: ReturnType<typeof setTimeout> | undefined;
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
   #cancelReopening: Cancel | undefined;
+  /** Only a view with listeners follows its client, which would otherwise keep the view in memory. */
+  #cancelFollowing: Cancel | undefined;
 
   // The public methods are bound, because frameworks call them without the object.
 
   readonly getSnapshot = (): View => {
-    // React renders a snapshot before it subscribes.
-    if (this.#listeners.size === 0) this.#forgetPreviousUser();
+    // React renders a snapshot before it subscribes, and the listener of one view can read another.
+    if (this.#owner && (this.#listeners.size === 0 || this.#hasOtherUser)) this.adoptUser();
     return this.view;
   };
 
@@ -31,13 +34,12 @@ export abstract class ExternalStore<View, Client extends object | undefined> {
     const notify = () => callOut(listener, this.view);
     this.#listeners.add(notify);
     clearTimeout(this.#lingerTimer);
-    this.#forgetPreviousUser();
-    this.#cancelReopening?.(); // A new listener also makes another attempt.
-    this.start();
+    this.#open(); // A new listener also makes another attempt.
     notify();
     return () => {
       if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
       this.#cancelReopening?.();
+      this.#cancelFollowing?.();
       this.#lingerTimer = setTimeout(() => this.stop(), lingerMs);
     };
   };
@@ -51,9 +53,9 @@ export abstract class ExternalStore<View, Client extends object | undefined> {
 
   /** If this error, which has ended the subscription, is a refusal, the next renewal of the token opens it again. */
   protected reopenIfRefused(error: unknown): void {
-    if (this.#listeners.size === 0) return;
+    if (this.#listeners.size === 0 || !isRefusal(error)) return;
     this.#cancelReopening?.();
-    this.#cancelReopening = reopenAfterRenewal(this.readBy, error, () => {
+    this.#cancelReopening = afterRenewal(this.#owner, () => {
       this.clear(); // The data may be out of date, or another user's.
       this.start();
       this.notify();
@@ -71,10 +73,27 @@ export abstract class ExternalStore<View, Client extends object | undefined> {
     for (const notify of this.#listeners) notify();
   }
 
-  /** A new default client can belong to another user. */
-  #forgetPreviousUser(): void {
-    if (!this.readBy || this.readBy === this.client) return;
-    this.readBy = undefined;
-    this.clear();
+  /** Drops the previous user's data. A new default client can also belong to another user. */
+  protected adoptUser(): void {
+    const { client } = this;
+    const mustClear = this.#owner && (this.#owner !== client || this.#hasOtherUser);
+    this.#owner = client;
+    this.#generation = generationOf(client);
+    if (mustClear) this.clear();
+  }
+
+  get #hasOtherUser(): boolean {
+    return generationOf(this.#owner) !== this.#generation;
+  }
+
+  #open(): void {
+    this.adoptUser();
+    this.#cancelReopening?.();
+    this.#cancelFollowing?.();
+    this.#cancelFollowing = onTokenChange(this.#owner, "resetsViews", () => {
+      this.#open();
+      this.notify();
+    });
+    this.start();
   }
 }

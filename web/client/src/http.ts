@@ -11,6 +11,9 @@ export interface HttpSettings {
   readonly parse: Parse;
 }
 
+/** Runs `work` with a token, and repeats it once if a new token can help. */
+export type Ask = <Result>(work: (http: Http) => Promise<Result>) => Promise<Result>;
+
 /** The gateway over plain requests, with the token that is good at the time. */
 export class Http {
   token: string | undefined;

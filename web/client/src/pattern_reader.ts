@@ -5,6 +5,13 @@ import { admit, begin, type Progress, standAt } from "./subscription_state.js";
 import type { PatternOptions, PatternSubscription } from "./types.js";
 import { type GapSignal, type PatternNews, toEnd, toGap, toStreamEvent } from "./wire.js";
 
+export interface PatternReaderOptions extends PatternOptions {
+  /** For charts: a change of the permissions causes a gap, as it does with `removals`. */
+  readonly followsAccess?: boolean;
+  /** The permissions with which the events up to `after` were read, if they are known. */
+  readonly access?: string | undefined;
+}
+
 /**
  * A subscription to all streams that a pattern matches. Only the gateway can read its position, so it goes on from that of
  * the last message, and keeps nothing for each stream.
@@ -14,13 +21,18 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   readonly lacksEpoch = false;
   /** The gateway's fingerprint of the permissions with which the rows so far were read. */
   access: string | undefined;
-  readonly #options: PatternOptions;
+  readonly #options: PatternReaderOptions;
 
-  constructor(match: string, options: PatternOptions, carrier: Carrier) {
+  constructor(match: string, options: PatternReaderOptions, carrier: Carrier) {
     super({ match }, begin(options), options, carrier);
     this.match = match;
     this.#options = options;
     this.position = options.after || undefined;
+    this.access = options.access;
+  }
+
+  override get followsAccess(): boolean {
+    return !!(this.view.removals || this.#options.followsAccess);
   }
 
   get #policy() {
@@ -65,7 +77,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
     const hasChanged = (this.access ?? access) !== access;
     this.access = access;
     // A table would keep rows that it may no longer read, and lack those that it now may.
-    return hasChanged && this.view.removals
+    return hasChanged && this.followsAccess
       ? { "@type": "GapSignal", match: this.match, reason: "epoch" }
       : undefined;
   }

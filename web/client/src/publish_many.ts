@@ -3,7 +3,7 @@
 import { retryDelay } from "./backoff.js";
 import { StreamldError } from "./errors.js";
 import { judgeFailure } from "./failures.js";
-import type { Http } from "./http.js";
+import type { Ask } from "./http.js";
 import { uploadMs } from "./timeouts.js";
 import { withTimeout } from "./timers.js";
 import type { Settings } from "./transports.js";
@@ -11,9 +11,10 @@ import type { AddressedEvent, PublishedBatch } from "./types.js";
 import { toJson } from "./wire.js";
 
 interface Attempts {
-  readonly ask: <Result>(
+  /** Runs all attempts as one write. `left` aborts if its user leaves. */
+  readonly write: <Result>(
     streams: string[],
-    work: (http: Http) => Promise<Result>,
+    run: (ask: Ask, left: AbortSignal) => Promise<Result>,
   ) => Promise<Result>;
   /** Resolves when the client's subscriptions to these streams have started. */
   readonly hold: (streams: string[]) => Promise<unknown> | undefined;
@@ -27,7 +28,7 @@ const attemptTimeout = 60_000;
 export async function publishMany(
   source: Iterable<AddressedEvent>,
   idempotencyKey: string,
-  { ask, hold, settings, signals }: Attempts,
+  { write, hold, settings, signals }: Attempts,
 ): Promise<PublishedBatch[]> {
   const events = [...source];
   const streams = events.map(({ stream }) => stream);
@@ -46,8 +47,8 @@ export async function publishMany(
   const post = { method: "POST", headers, body };
   const begunAt = Date.now();
   const started = hold(streams);
-  const attempt = (signal: AbortSignal) =>
-    ask(streams, async (http) => {
+  const attempt = (ask: Ask, signal: AbortSignal) =>
+    ask(async (http) => {
       await started;
       return http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post);
     }).catch((error) => {
@@ -57,10 +58,18 @@ export async function publishMany(
       if (judgeFailure(code, facts) !== "retry") throw error;
     });
   const forever = () => new Promise<void>(() => {});
-  for (let failures = 0; ; failures++) {
-    const timeout = attemptTimeout + uploadMs(body) * (failures + 1);
-    const answer = await withTimeout(timeout, attempt, () => {}, signals);
-    if (answer) return answer.results;
-    await withTimeout(retryDelay(failures, settings.retry), forever, () => {}, signals);
-  }
+  return write(streams, async (ask, left) => {
+    const endings = [...signals, left];
+    for (let failures = 0; ; failures++) {
+      const timeout = attemptTimeout + uploadMs(body) * (failures + 1);
+      const answer = await withTimeout(
+        timeout,
+        (signal) => attempt(ask, signal),
+        () => {},
+        endings,
+      );
+      if (answer) return answer.results;
+      await withTimeout(retryDelay(failures, settings.retry), forever, () => {}, endings);
+    }
+  });
 }

@@ -55,7 +55,13 @@ export interface Upstream {
   remove(reader: Reader): void;
 }
 
+/** For watches. The subscription may then skip stored events whenever it resumes, and calls `onSkip` if it has. */
+export interface SkipOptions {
+  readonly onSkip?: () => void;
+}
+
 type Options = ViewOptions &
+  SkipOptions &
   Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale" | "onIncomplete">;
 
 /** An event, or what is to be told between two events. */
@@ -97,6 +103,8 @@ export abstract class Reader<Position = unknown> {
   #caughtUp: Deferred<void> | undefined;
   #begunAt = Date.now();
   #gap: GapSignal | undefined;
+  /** Where the reader stood before `skipBacklog`, until the gateway has accepted the new start. */
+  #skippedFrom: Progress | undefined;
   #losses: Incomplete;
   #queue: Entry<Position>[] = [];
   #queueSize = 0;
@@ -125,6 +133,11 @@ export abstract class Reader<Position = unknown> {
       if (options.onEvent && !this.#isIterated && !this.#isWatched) report(this.name, error);
     });
     options.signal?.addEventListener("abort", this.#abort);
+  }
+
+  /** Keeps Vue from wrapping the object in a proxy, as for the client. */
+  get [Symbol.toStringTag](): string {
+    return "Subscription";
   }
 
   get state(): SubscriptionState {
@@ -183,6 +196,21 @@ export abstract class Reader<Position = unknown> {
     if (this.isAccepted && this.state !== "live") await this.#nextCatchUp();
     if (this.state === "live") this.upstream?.restart();
     await this.#nextCatchUp();
+  }
+
+  /** True if the reader gets a gap when a new token changes which streams of its pattern it may read. */
+  get followsAccess(): boolean {
+    return false;
+  }
+
+  get canSkip(): boolean {
+    return !!this.#options.onSkip && this.wasAccepted;
+  }
+
+  /** Makes the next request start at the head. For a pattern, the caller must know that this skips events. */
+  skipBacklog(): void {
+    this.#skippedFrom ??= this.progress;
+    this.progress = { ...this.progress, start: {}, cursor: undefined, epoch: undefined };
   }
 
   get nextStart(): Start {
@@ -343,6 +371,12 @@ export abstract class Reader<Position = unknown> {
     this.wasAccepted ||= progress.isAccepted;
     if (this.wasAccepted || progress.state === "closed") this.#started.resolve();
     if (progress.state === "live") this.mayLoadInBulk = false;
+    if (progress.isAccepted && this.#skippedFrom) {
+      const { cursor, epoch = progress.epoch } = this.#skippedFrom;
+      this.#skippedFrom = undefined;
+      if (this.subject.match || cursor !== progress.cursor || epoch !== progress.epoch)
+        this.#options.onSkip?.();
+    }
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 

@@ -2,8 +2,8 @@
 // response.
 
 import { type Deferred, deferred } from "./callout.js";
-import type { Token } from "./credentials.js";
-import { StreamldError } from "./errors.js";
+import type { Author, Token } from "./credentials.js";
+import { StreamldError, userChanged } from "./errors.js";
 import { judgeFailure } from "./failures.js";
 import { isFromProxy } from "./http.js";
 import type { Channel } from "./link.js";
@@ -12,12 +12,14 @@ import type { Answer, Publish, Refusal, Request, SaveOffset } from "./wire.js";
 
 interface Pending extends Deferred<Answer> {
   readonly request: Request;
+  /** The renewal of a presence key has none, because the key ends with its user. */
+  readonly author: Author | undefined;
   readonly begunAt: number;
   readonly tokenCalls: number;
   failures: number;
   /** Undefined while the request has yet to be sent on the current link. */
   sentWith?: Token | undefined;
-  /** The request waits for subscriptions to start. */
+  /** The request waits for subscriptions to start, or for its author's token. */
   isHeld: boolean;
   /** The gateway could not serve the request, perhaps because of its stream, so later requests may overtake it. */
   isSetAside?: boolean;
@@ -39,6 +41,8 @@ export class Requests {
   readonly #closes = new Map<string | undefined, Promise<void>>();
   /** False if all requests have been sent with the current token, so that a new one need not wait for any of them. */
   #hasQueue = false;
+  /** The call of the token function that first returned the current user. */
+  #userSince = 0;
 
   constructor(channel: Channel) {
     this.#channel = channel;
@@ -67,13 +71,19 @@ export class Requests {
   }
 
   /** With a `hold`, this request and the later ones wait until it resolves. */
-  async send(request: Request, signal?: AbortSignal, hold?: Promise<unknown>): Promise<Answer> {
+  async send(
+    request: Request,
+    signal?: AbortSignal,
+    hold?: Promise<unknown>,
+    author?: Author,
+  ): Promise<Answer> {
     signal?.throwIfAborted();
     this.#presence.supersede(request);
     if (isPresence(request)) this.canShare = false;
     const pending: Pending = {
       ...deferred<Answer>(),
       request,
+      author,
       begunAt: Date.now(),
       tokenCalls: this.#channel.tokenCalls,
       failures: 0,
@@ -93,7 +103,7 @@ export class Requests {
       const turn = this.#turnOf(request);
       if (close) this.#closes.set(request.stream, close.promise);
       if (turn) await Promise.race([pending.promise, turn]);
-      if (this.#channel.ended) throw this.#channel.ended;
+      this.#throwIfOver(pending);
       this.#requests.set(ref, pending);
       this.resume(this.#hasQueue ? this.#requests : [[ref, pending]]);
       this.#channel.onLoad();
@@ -112,6 +122,11 @@ export class Requests {
       if (this.#hasQueue) this.resume();
       this.#channel.onLoad();
     }
+  }
+
+  #throwIfOver(pending: Pending): void {
+    if (this.#channel.ended) throw this.#channel.ended;
+    if (this.#isOfPreviousUser(pending)) throw userChanged();
   }
 
   /**
@@ -149,6 +164,18 @@ export class Requests {
 
   interrupt(): void {
     for (const pending of this.#requests.values()) pending.sentWith = undefined;
+  }
+
+  /** Rejects the writes of the users before this call of the token function. */
+  rejectBefore(call: number): void {
+    this.#userSince = call;
+    for (const [ref, pending] of this.#requests)
+      if (this.#isOfPreviousUser(pending) && this.#requests.delete(ref))
+        pending.reject(userChanged());
+  }
+
+  #isOfPreviousUser({ author }: Pending): boolean {
+    return !!author && author.call < this.#userSince;
   }
 
   renewPresence(): void {

@@ -171,7 +171,8 @@ class Store<Payload>
   protected clear(): void {
     this.stop();
     this.#restart(undefined);
-    this.view = { ...this.view, events: [], hasOlder: false };
+    this.#error = undefined;
+    this.view = blank;
   }
 
   #open(gap?: Gap): void {
@@ -182,8 +183,7 @@ class Store<Payload>
     this.#isRecovering = !!gap;
     if (this.#error) this.#setError(undefined);
     try {
-      this.readBy = this.client;
-      const subscription = this.readBy.subscribe<Payload>(this.#stream, {
+      const subscription = this.client.subscribe<Payload>(this.#stream, {
         ...asked,
         ...(epoch !== undefined && !gap && { epoch }),
         ...(isShort && !since && { last }),

@@ -17,7 +17,7 @@ export async function publishEach(
   stream: string,
   source: PublishSource,
   { key, ttl, close, idempotencyKey, signal }: PublishEachOptions,
-  closed: AbortSignal,
+  endings: readonly AbortSignal[],
 ): Promise<PublishedRange> {
   const query = queryOf({ each: "line", key, ttl, close });
   const url = `${http.addresses.find("events", { stream })}?${query}`;
@@ -34,7 +34,7 @@ export async function publishEach(
   stop.signal.onabort = () => chunks.cancel().catch(() => {});
   const abort = (event: Event) => stop.abort((event.target as AbortSignal).reason);
   try {
-    for (const cause of [signal, closed]) {
+    for (const cause of [signal, ...endings]) {
       cause?.throwIfAborted();
       cause?.addEventListener("abort", abort);
     }
@@ -43,7 +43,7 @@ export async function publishEach(
   } catch (error) {
     throw stop.signal.reason ?? error;
   } finally {
-    for (const cause of [signal, closed]) cause?.removeEventListener("abort", abort);
+    for (const cause of [signal, ...endings]) cause?.removeEventListener("abort", abort);
     stop.abort(); // Cancels the source if the gateway responded before its end.
   }
 }

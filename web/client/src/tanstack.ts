@@ -4,8 +4,9 @@
 import { callOut, report } from "./callout.js";
 import { withStale } from "./incomplete.js";
 import { pageClient } from "./page_client.js";
-import { reopenAfterRenewal } from "./renewals.js";
+import { afterRenewal, isRefusal, onTokenChange } from "./renewals.js";
 import { locateRow, nameOf } from "./row_id.js";
+import { copyPayload } from "./tables/copy_payload.js";
 import type { Change } from "./tables/mirror.js";
 import { TableHandle } from "./tables/shared_table.js";
 import type { Cancel } from "./timers.js";
@@ -41,6 +42,7 @@ interface Sync<Row> {
   begin(): void;
   write(message: { type: Mutation<Row>["type"]; value: Row }): void;
   commit(): unknown;
+  truncate?(options: { markReady: boolean }): void;
   markReady(): void;
   markError?(error: unknown): void;
 }
@@ -95,6 +97,7 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     let isReady = false;
     let opened: TableHandle<Row>;
     let cancelReopening: Cancel | undefined;
+    let cancelFollowing: Cancel | undefined;
     const apply = (changes: readonly Change<Row>[]) => {
       to.begin();
       for (const change of changes) write(to, change, options);
@@ -102,6 +105,7 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     };
     const open = () => {
       const reader = client();
+      cancelFollowing = onTokenChange(reader, "resetsViews", reopen);
       handle = opened = new TableHandle<Row>(reader, stream, options, {
         onChanges(changes) {
           updateIncomplete();
@@ -111,23 +115,31 @@ export function streamCollectionOptions<Row extends object, Key extends string |
         },
         onState: updateIncomplete,
         onError(error) {
-          cancelReopening = reopenAfterRenewal(reader, error, reopen);
+          if (isRefusal(error)) cancelReopening = afterRenewal(reader, reopen);
           if (to.markError && !isReady) to.markError(error);
           else report(nameOf(stream), error);
         },
       });
     };
+    const close = () => {
+      cancelReopening?.();
+      cancelFollowing?.();
+      opened.close();
+    };
     const reopen = () => {
       const rows = [...(opened.table?.mirror.rows ?? [])];
-      opened.close();
+      close();
       open();
-      apply(rows.map(([key, { payload }]) => ({ key, before: payload, after: undefined })));
+      to.begin();
+      // Unlike deletions, a truncation does not wait for the pending transactions.
+      if (to.truncate) to.truncate({ markReady: false });
+      else
+        for (const [key, { payload }] of rows)
+          write(to, { key, before: payload, after: undefined }, options);
+      to.commit();
     };
     open();
-    return () => {
-      cancelReopening?.();
-      opened.close();
-    };
+    return close;
   };
 
   const store = async ({ type, key: id, modified }: Mutation<Row>) => {
@@ -169,7 +181,7 @@ function write<Row>(
     }
   };
   if (isRow(after)) {
-    to.write({ type: isRow(before) ? "update" : "insert", value: after });
+    to.write({ type: isRow(before) ? "update" : "insert", value: copyPayload(after) });
     return;
   }
   if (isRow(before)) to.write({ type: "delete", value: before });

@@ -650,6 +650,9 @@ export interface Client<Streams extends object = AnyStreams> {
    * Calls the `token` or `authorize` function, and gives the result to all connections. If the function fails, the
    * promise rejects, and the current token stays. Without such a function, the method does nothing. Afterwards, the
    * lists, collections and charts that the gateway has refused try again.
+   *
+   * Call it after each login and logout. If the function returns no token or another user's JWT, the views start empty,
+   * and unconfirmed writes reject with the code `user-changed`.
    */
   renewToken?(): Promise<void>;
   /** Ends all subscriptions and rejects pending publishes. The client cannot be used afterwards. */

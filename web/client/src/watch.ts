@@ -1,11 +1,12 @@
 // Runs a query of the application again whenever a stream reports a change.
 //
 // The result is exact because an event follows its commit. The event either precedes the start of the subscription or is
-// delivered, and a call begins after both. Calls never overlap, so an older result cannot replace a newer one.
+// delivered or reported as skipped, and a call begins after each of these. Calls never overlap, so an older result cannot replace a newer one.
 
 import { retryDelay } from "./backoff.js";
 import { callOut } from "./callout.js";
 import { pageClient } from "./page_client.js";
+import { onTokenChange } from "./renewals.js";
 import { withTimeout } from "./timers.js";
 import type {
   Client,
@@ -54,6 +55,7 @@ export function watchStreams(
   const subscriptions = new Map<TableSource, Subscription | PatternSubscription>();
   let isStopped = false;
   let pauseTimer: ReturnType<typeof setTimeout> | undefined;
+  let endPause = () => {};
   let call: AbortController | undefined;
   let isDue = true;
   let failures = 0;
@@ -61,8 +63,17 @@ export function watchStreams(
   let error: Error | undefined;
   let reported: WatchStatus | undefined;
 
+  // The previous user's rows must neither arrive later nor stay for a pause.
+  const stopFollowing = onTokenChange(client, "refreshesWatches", () => {
+    call?.abort();
+    failures = 0;
+    endPause();
+    invalidate();
+  });
+
   function stop(): void {
     isStopped = true;
+    stopFollowing();
     clearTimeout(pauseTimer);
     call?.abort();
     for (const subscription of subscriptions.values()) subscription.close();
@@ -105,6 +116,7 @@ export function watchStreams(
     const options = {
       gap: "stop",
       onEvent: invalidate,
+      onSkip: invalidate,
       onState,
       onIncomplete: report,
     } as const;
@@ -139,6 +151,7 @@ export function watchStreams(
       error = undefined;
       failures = 0;
     } catch (cause) {
+      if (signal.aborted) return isStopped ? undefined : refreshOnce(); // The user has changed.
       current.abort();
       error = cause as Error;
       failures += 1;
@@ -152,7 +165,12 @@ export function watchStreams(
       await refreshOnce();
       report();
       const pauseMs = Math.max(interval, failures && retryDelay(failures, backoff));
-      if (!isStopped) await new Promise((resolve) => (pauseTimer = setTimeout(resolve, pauseMs)));
+      if (isStopped) return;
+      await new Promise<void>((resolve) => {
+        endPause = resolve;
+        pauseTimer = setTimeout(resolve, pauseMs);
+      });
+      clearTimeout(pauseTimer);
       if (!isDue) await new Promise<void>((resolve) => (wake = resolve));
     }
   }

@@ -1,7 +1,8 @@
 // Charts with the same URL, token and identity share a client. One token function can serve several users in turn.
 
-import { fetchToken, identityOf } from "../credentials.js";
+import { fetchToken } from "../credentials.js";
 import { createClient } from "../index.js";
+import { identityOf } from "../token_change.js";
 import type { Client } from "../types.js";
 import { type Access, fetchWithCookies } from "./requests.js";
 import type { ChartClient } from "./types.js";
@@ -18,11 +19,10 @@ const pool = new Set<Entry>();
 
 /** The caller can use the client until the signal aborts. */
 export function borrowClient(
-  { url, token, client }: Access,
+  { url, token }: Access,
   identity: string | undefined,
   signal: AbortSignal,
 ): ChartClient {
-  if (client) return client;
   const renew = async () => {
     const text = await fetchToken(token);
     entry.identity = identityOf(text);
@@ -52,4 +52,10 @@ export function borrowClient(
   };
   signal.addEventListener("abort", () => setTimeout(release, lingerMs));
   return entry.client;
+}
+
+/** Lends a client with outdated permissions no more, and lets the charts that still use it notice the change. */
+export function retireClient(client: ChartClient | undefined): void {
+  for (const entry of pool)
+    if (entry.client === client && pool.delete(entry)) entry.client.renewToken().catch(() => {});
 }

@@ -1,5 +1,6 @@
 // <streamld-chart>: connects the attributes to a feed and a view. The attributes also hold the user's choices.
 
+import { subjectOf } from "../token_change.js";
 import { Feed } from "./feed.js";
 import type { Access } from "./requests.js";
 import { appearanceOf, formatList, parseList, type Settings, settingsOf } from "./settings.js";
@@ -25,6 +26,8 @@ export class ChartElement extends Base implements StreamldChartElement {
   #feed: Feed | undefined;
   /** What the feed was created with. */
   #inputs: readonly unknown[] = [];
+  /** The `sub` of the feed's token, or else the token or its function. */
+  #user: Access["token"];
   #view: View | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isDrawDue = false;
@@ -105,13 +108,26 @@ export class ChartElement extends Base implements StreamldChartElement {
       this.#inputs = inputs;
       const previous = this.#feed;
       previous?.close();
-      this.#feed = new Feed(access, settings, this.clientWidth || innerWidth, () =>
-        this.#requestDraw(),
+      this.#feed = new Feed(access, settings, this.clientWidth || innerWidth, (mustClear) =>
+        mustClear ? this.#clear() : this.#requestDraw(),
       );
+      this.#clearForOtherUser(access);
       const seriesOf = ({ stream, match, by }: Settings) => JSON.stringify([stream, match, by]);
       if (previous && seriesOf(previous.settings) === seriesOf(settings))
         this.#feed.palette = previous.palette;
     }
+    this.#draw();
+  }
+
+  #clearForOtherUser({ token }: Access): void {
+    const user = (typeof token === "string" && subjectOf(token)) || token;
+    if (user !== this.#user) this.#clear();
+    this.#user = user;
+  }
+
+  #clear(): void {
+    this.choices = undefined;
+    this.#view?.clear();
     this.#draw();
   }
 

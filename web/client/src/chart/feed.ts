@@ -1,17 +1,19 @@
 // Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it reloads.
+// It drops them as soon as its token may no longer read them.
 
 import { retryDelay } from "../backoff.js";
 import { unreachable } from "../errors.js";
-import type { StreamldError } from "../index.js";
+import type { GapError, StreamldError } from "../index.js";
+import type { PatternReaderOptions } from "../pattern_reader.js";
 import type { EventPage } from "../records.js";
-import { reopenAfterRenewal } from "../renewals.js";
+import { afterRenewal, isRefusal, onTokenChange } from "../renewals.js";
 import type { StreamReaderOptions } from "../stream_reader.js";
 import { silenceMs, silenceTimeout } from "../timeouts.js";
 import { type Cancel, watchdog } from "../timers.js";
 import type { Client, StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";
-import { borrowClient } from "./clients.js";
+import { borrowClient, retireClient } from "./clients.js";
 import { FeedClock } from "./clock.js";
 import { type Choices, choose } from "./defaults.js";
 import { loadTable } from "./load.js";
@@ -21,6 +23,7 @@ import { Sample } from "./sample.js";
 import { compare, idOf } from "./scene.js";
 import { resolveTime, type Settings } from "./settings.js";
 import { type BucketsResponse, groupsMax, type Period, type Table } from "./table.js";
+import type { ChartClient } from "./types.js";
 
 /** A stream with fewer events is young, and its defaults can still change. */
 const sampleSize = 500;
@@ -35,6 +38,8 @@ const feedStates = {
   live: "live",
   closed: "ended",
 } as const;
+/** After this many attempts in which the page's client had other permissions than the load, the feed uses its own. */
+const mismatchesMax = 2;
 const permanentError = /^(invalid-|forbidden$|closed$)/;
 
 export class Feed {
@@ -52,10 +57,14 @@ export class Feed {
   readonly #access: Access;
   readonly #requests: Requests;
   readonly #width: number;
-  readonly #changed: () => void;
+  /** `mustClear` is true if the page must no longer show the previous data. */
+  readonly #changed: (mustClear?: boolean) => void;
   /** Ends one load and its subscription. */
   #attempt = new AbortController();
+  #borrowed: ChartClient | undefined;
   #cancelReopening: Cancel | undefined;
+  #cancelFollowing: Cancel | undefined;
+  #mismatches = 0;
   #failures = 0;
   #received = 0;
   #loadedAt = 0;
@@ -64,15 +73,24 @@ export class Feed {
   /** How far ahead of the present a payload time can be without being a mistake. */
   #leadMs = Infinity;
 
-  constructor(access: Access, settings: Settings, width: number, changed: () => void) {
+  constructor(
+    access: Access,
+    settings: Settings,
+    width: number,
+    changed: (mustClear?: boolean) => void,
+  ) {
     this.#access = access;
     this.settings = settings;
     this.#requests = new Requests(access, settings);
     this.#width = width;
     this.#changed = changed;
     this.error = findMistake(settings) ?? "";
-    if (this.error) this.state = "stopped";
-    else this.#start(0);
+    if (this.error) {
+      this.state = "stopped";
+      return;
+    }
+    this.#cancelFollowing = onTokenChange(access.client, "resetsViews", () => this.#startEmpty());
+    this.#start(0);
   }
 
   /** A period without an end slides with the gateway's clock while the feed is live. A missing bound is infinite. */
@@ -88,9 +106,8 @@ export class Feed {
   }
 
   close(): void {
-    this.#attempt.abort();
-    this.#cancelReopening?.();
-    this.clock.isLive = false;
+    this.#cancelFollowing?.();
+    this.#endAttempt();
   }
 
   /** Slides the period. After the machine has slept or its clock has been set, the feed loads again. */
@@ -103,8 +120,38 @@ export class Feed {
     this.table?.dropBefore(this.#droppedBefore);
   }
 
+  #endAttempt(): void {
+    this.#attempt.abort();
+    this.#cancelReopening?.();
+    this.clock.isLive = false;
+  }
+
+  #clear(): void {
+    this.table = this.choices = undefined;
+    this.palette = new Palette();
+    this.#changed(true);
+  }
+
+  #startEmpty(): void {
+    this.#failures = this.#mismatches = 0;
+    this.#start(0);
+    this.state = "loading";
+    this.#clear();
+  }
+
+  /** Without a subscription through the page's client, only a load shows what its new token may read. */
+  #reloadAfterRenewal(): void {
+    this.#cancelReopening?.();
+    this.#cancelReopening = afterRenewal(this.#access.client, () => {
+      this.#mismatches = 0;
+      this.#start(0);
+      this.#setState("loading");
+    });
+  }
+
   #start(delayMs: number): void {
-    this.close();
+    this.#endAttempt();
+    if (this.settings.until) this.#reloadAfterRenewal();
     this.#attempt = new AbortController();
     this.#received = 0;
     const { signal } = this.#attempt;
@@ -173,9 +220,10 @@ export class Feed {
     this.palette.assign(groups.map(({ labels }) => JSON.stringify(labels)));
   }
 
-  #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {
+  #follow(table: Table, { next, epoch = "", access }: BucketsResponse, signal: AbortSignal): void {
     const { stream, match, filter } = this.settings;
-    const client = borrowClient(this.#access, this.#requests.identity, signal);
+    const client =
+      (this.#mismatches < mismatchesMax && this.#access.client) || this.#borrowClient(signal);
     const options = {
       ...filter,
       gap: "stop" as const,
@@ -192,10 +240,22 @@ export class Feed {
     };
     table.incomplete.delete("stale"); // The subscription reports it again if it still applies.
     const start: StreamReaderOptions = { after: Number(next), epoch, sharesEagerly: true };
+    const patternStart: PatternReaderOptions = { after: `${next}`, access, followsAccess: true };
     const subscription = match
-      ? client.subscribeMatching(match, { ...options, after: `${next}` })
+      ? client.subscribeMatching(match, { ...options, ...patternStart })
       : client.subscribe(stream, { ...options, ...start });
     subscription.closed.catch((error) => this.#fail(error, signal));
+  }
+
+  #borrowClient(signal: AbortSignal): ChartClient {
+    const client = borrowClient(this.#access, this.#requests.identity, signal);
+    this.#borrowed = client;
+    signal.addEventListener(
+      "abort",
+      onTokenChange(client, "resetsViews", () => this.#startEmpty()),
+    );
+    this.#reloadAfterRenewal();
+    return client;
   }
 
   /** Returns the listener for a new subscription. Connecting counts as a lost connection only if it lasts. */
@@ -212,9 +272,15 @@ export class Feed {
         });
       this.clock.isLive = state === "live" || state === "closed";
       if (state === "connecting") return;
-      if (state === "live") this.#failures = 0;
-      this.#setState(feedStates[state]);
+      this.#enter(feedStates[state], client);
     };
+  }
+
+  #enter(state: Feed["state"], client: object): void {
+    if (state === "live") this.#failures = 0;
+    if (state === "live" && client === this.#access.client) this.#mismatches = 0;
+    if (state === "ended") this.#reloadAfterRenewal();
+    this.#setState(state);
   }
 
   /** Reads the sample again after the load, and then whenever a young stream has grown by a quarter. */
@@ -236,7 +302,7 @@ export class Feed {
 
   #fail(error: unknown, signal: AbortSignal): void {
     if (signal.aborted) return;
-    this.close();
+    this.#endAttempt();
     const { code = "", message = `${error}` } = Object(error) as Partial<StreamldError>;
     this.error = message;
     if (code === "unknown-stream") {
@@ -248,11 +314,19 @@ export class Feed {
     const maximum = this.state === "missing" ? 3000 : 15_000;
     if (this.state !== "stopped")
       this.#start(retryDelay(this.#failures++, { minimum: 500, maximum }, Math.random()));
-    this.#cancelReopening = reopenAfterRenewal(this.#access.client, error, () => {
-      this.table = undefined;
-      this.#start(0);
-      this.#setState("loading");
-    });
+    this.#clearIfDenied(error);
+  }
+
+  #clearIfDenied(error: unknown): void {
+    const { gap } = Object(error) as Partial<GapError>;
+    // A gap of a whole pattern means other permissions, unless the store was restored.
+    const hasOtherAccess = !!gap?.match && !gap.stream;
+    if (hasOtherAccess) {
+      this.#mismatches += 1;
+      retireClient(this.#borrowed);
+    }
+    if (isRefusal(error)) this.#reloadAfterRenewal();
+    if (isRefusal(error) || hasOtherAccess) this.#clear();
   }
 
   #setState(state: Feed["state"]): void {

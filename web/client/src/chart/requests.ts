@@ -1,9 +1,10 @@
 // The chart's HTTP requests.
 
 import { Addresses } from "../addresses.js";
-import { fetchToken, identityOf } from "../credentials.js";
+import { fetchToken } from "../credentials.js";
 import { Http, queryOf } from "../http.js";
 import { withTimeout } from "../timers.js";
+import { identityOf } from "../token_change.js";
 import type { ClientOptions } from "../types.js";
 import type { Settings } from "./settings.js";
 import type { ChartClient } from "./types.js";

@@ -36,6 +36,8 @@ export interface Bucket {
 export interface BucketsResponse {
   readonly next: number | string;
   readonly epoch?: string;
+  /** The permissions with which a pattern was read. An earlier gateway omits it. */
+  readonly access?: string;
   readonly nowMs: number;
   readonly stepMs: number;
   readonly incomplete?: readonly string[];

@@ -98,6 +98,12 @@ export class View {
     });
   }
 
+  /** Removes all data, which `show` would keep during a load. */
+  clear(): void {
+    for (const one of [this.#count, this.#dates, this.#guesses, this.#notice]) setText(one, "");
+    this.#keepFigures(0);
+  }
+
   remove(): void {
     this.#observer.disconnect();
     this.#keepFigures(0);

@@ -1,5 +1,5 @@
 import { retryDelay } from "../backoff.js";
-import { endsSession, identityOf, renewalDelay, type Token } from "../credentials.js";
+import { renewalDelay, type Token } from "../credentials.js";
 import { explain, StreamldError } from "../errors.js";
 import { isFromProxy } from "../http.js";
 import type { Link, LinkEnd } from "../link.js";
@@ -15,6 +15,7 @@ import {
   TransferAllowance,
 } from "../timeouts.js";
 import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "../timers.js";
+import type { TokenChange } from "../token_change.js";
 import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "../transports.js";
 import type { ConnectionStatus } from "../types.js";
 import type { Refusal, ServerMessage } from "../wire.js";
@@ -75,13 +76,9 @@ export class Connection {
     }
   }
 
-  /**
-   * A link serves one identity, so another identity gets a new link. `Authenticate` cannot withdraw a token, and the
-   * previous user's events would continue to arrive until it takes effect.
-   */
-  setToken(token: Token, previous = token): void {
-    if (identityOf(token.text) !== identityOf(previous.text)) {
-      if (endsSession(token, previous)) this.requests.forgetPresence();
+  setToken(token: Token, change: TokenChange): void {
+    if (change.endsPresence) this.requests.forgetPresence();
+    if (change.replacesLinks) {
       this.#lose({ reason: "the token changed" });
       this.wake();
     } else if (this.#traffic.token) {

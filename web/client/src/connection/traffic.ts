@@ -3,7 +3,9 @@
 import { covers, type Token } from "../credentials.js";
 import { StreamldError } from "../errors.js";
 import { isProxyError, judgeFailure } from "../failures.js";
+import { Http } from "../http.js";
 import type { Link, Operation } from "../link.js";
+import { readMatching } from "../pages.js";
 import type { Ranges } from "../ranges.js";
 import { Requests } from "../requests.js";
 import type {
@@ -11,8 +13,12 @@ import type {
   SubscriptionHost,
 } from "../subscriptions/gateway_subscription.js";
 import { Subscriptions } from "../subscriptions/subscriptions.js";
+import { withTimeout } from "../timers.js";
 import type { Settings } from "../transports.js";
 import type { Refusal, ServerMessage } from "../wire.js";
+
+/** A link over HTTP must still receive its first message in time afterwards. */
+const backlogTimeoutMs = 3000;
 
 export interface TrafficHost extends SubscriptionHost {
   /** The end of the link cancels the retry. A `reason` becomes part of the connection's status. */
@@ -88,6 +94,22 @@ export class Traffic implements SubscriptionChannel {
       finish();
     } catch (error) {
       if (link === this.link) this.host.retryLater(this.#authorizeFailures++, finish, `${error}`);
+    }
+  }
+
+  async hasBacklog(match: string, after: string): Promise<boolean> {
+    if (this.#settings.ticket) return false; // It authorizes no other request.
+    const { link } = this;
+    const http = new Http(this.#settings, this.token?.text);
+    const read = (signal: AbortSignal) => readMatching(http, match, { after, limit: 1, signal });
+    try {
+      return (await withTimeout(backlogTimeoutMs, read)).events.length > 0;
+    } catch (error) {
+      // A link over HTTP has then failed too, but a WebSocket can work where requests are blocked.
+      const { code, message } = error as StreamldError;
+      if (code === "unreachable" && link?.isSerial && link === this.link)
+        this.host.onFault(message);
+      return false;
     }
   }
 

@@ -20,8 +20,11 @@ import type {
 import { Backlog, suitsRange } from "./backlog.js";
 import { areEqual } from "./placement.js";
 
+/** If a backlog turns out to have this many events, readers that can skip it abandon it. This is the size of a poll. */
+const skippableEventsMax = 1000;
+
 export interface SubscriptionHost {
-  /** The link has skipped an event. */
+  /** The link has skipped an event, or has failed otherwise. */
   onFault(reason: string): void;
   /** A reader is at the head. `hasCaughtUp` is true if it has just arrived there. */
   onLive(reader: Reader, hasCaughtUp: boolean): void;
@@ -31,6 +34,8 @@ export interface SubscriptionChannel extends Channel {
   readonly host: SubscriptionHost;
   /** Defined if the link can load a backlog in bulk. */
   readonly ranges: Ranges | undefined;
+  /** Resolves to true if a pattern has an event after this position, and to false if it has none or that is unknown. */
+  hasBacklog(match: string, after: string): Promise<boolean>;
 }
 
 export class GatewaySubscription implements Upstream {
@@ -46,6 +51,8 @@ export class GatewaySubscription implements Upstream {
   /** The progress of the newest request. Undefined once it has caught up or failed. */
   #phase: "sent" | "accepted" | undefined;
   #backlog: Backlog | undefined;
+  /** The stored events received since the subscription last caught up or skipped. */
+  #backlogEvents = 0;
 
   constructor(reader: Reader, channel: SubscriptionChannel, onEnd: () => void) {
     this.#channel = channel;
@@ -56,6 +63,8 @@ export class GatewaySubscription implements Upstream {
   join(reader: Reader): void {
     reader.follow(this.readers[0] as Reader);
     this.#add(reader);
+    // The pending request may have the previous user's token.
+    if (this.#phase === "sent" && this.#token?.text !== this.#channel.token?.text) this.restart();
   }
 
   widen(reader: Reader): void {
@@ -78,7 +87,7 @@ export class GatewaySubscription implements Upstream {
   start(): void {
     const [reader] = this.readers;
     if (reader && this.#channel.permits(reader.name)) {
-      if (!this.#token) this.#request();
+      if (!this.#token) this.#resume(reader);
     } else if (this.#token) {
       // `authorize` was not asked for this name, and the gateway would silently omit the streams of a pattern.
       this.interrupt();
@@ -118,6 +127,8 @@ export class GatewaySubscription implements Upstream {
         break;
       case "Interrupted":
         this.#stall();
+        // The shared worker would resume from the cursor.
+        if (this.#canSkip && !this.readers[0]?.subject.match) this.restart();
         break;
       case "PollDue":
         this.restart();
@@ -134,8 +145,43 @@ export class GatewaySubscription implements Upstream {
   get #dependsOnToken(): boolean {
     return (
       this.#backlog?.isDownloading ||
-      this.readers.some((one) => one.subject.match && one.view.removals && one.isAccepted)
+      this.readers.some((one) => one.followsAccess && one.isAccepted)
     );
+  }
+
+  get #canSkip(): boolean {
+    return this.readers.every((reader) => reader.canSkip);
+  }
+
+  /**
+   * The head of a stream shows whether its readers have skipped events. The position of a pattern also moves for other
+   * streams, so the client has to ask first. Without a clear answer, the readers resume from their position.
+   */
+  #resume({ subject: { match }, progress: { start } }: Reader): void {
+    if (!match || !start.after || !this.#canSkip) {
+      this.#request();
+      return;
+    }
+    const ref = this.#channel.nextRef();
+    this.#ref = ref;
+    this.#token = this.#channel.token;
+    void this.#channel.hasBacklog(match, `${start.after}`).then((hasBacklog) => {
+      if (ref !== this.#ref) return;
+      if (hasBacklog) this.#skipBacklog();
+      this.#request();
+    });
+  }
+
+  #skipBacklog(): boolean {
+    const canSkip = this.#canSkip;
+    this.#backlogEvents = 0;
+    if (canSkip) for (const reader of this.readers) reader.skipBacklog();
+    return canSkip;
+  }
+
+  #limitBacklog(type: News["@type"]): void {
+    if (type !== "ReplicationFrame" || this.#phase !== "accepted") return;
+    if (++this.#backlogEvents >= skippableEventsMax && this.#skipBacklog()) this.#request();
   }
 
   #isAnswer({ ref }: { readonly ref?: number }): boolean {
@@ -179,6 +225,7 @@ export class GatewaySubscription implements Upstream {
     const { readers } = this;
     const { ranges, token } = this.#channel;
     if (readers.length === 0) return;
+    if (!readers[0]?.subject.match) this.#skipBacklog();
     const ref = this.#channel.nextRef();
     for (const reader of readers) reader.ask(ref);
     this.#token = token;
@@ -215,6 +262,7 @@ export class GatewaySubscription implements Upstream {
   #settle(): boolean {
     const isAwaited = this.readers.some((reader) => !reader.isAnswered(this.#ref));
     this.#phase = undefined;
+    this.#backlogEvents = 0;
     this.#dropBacklog();
     if (isAwaited) this.#request();
     return isAwaited;
@@ -226,6 +274,7 @@ export class GatewaySubscription implements Upstream {
     if (!this.#passOn(news, size)) return;
     const hasCaughtUp = type === "CaughtUp" && this.#phase === "accepted";
     if (hasCaughtUp) this.#settle();
+    this.#limitBacklog(type);
     // If the stream was created after the subscription began, only a new request returns its epoch.
     if (this.readers.some((reader) => reader.lacksEpoch)) this.#request();
     if (this.#phase || (this.isMerged && !hasCaughtUp)) return;

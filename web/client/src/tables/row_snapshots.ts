@@ -1,4 +1,4 @@
-// Immutable snapshots of a table that changes in place. A snapshot copies the rows only when it is read.
+// A table that changes in place, and its immutable snapshots. A snapshot copies the rows only when it is read.
 
 /** Without `after`, the row is removed. */
 export interface RowChange<Row> {
@@ -12,25 +12,23 @@ export type Snapshot<Row> = <Value>(select: (row: Row) => Value | undefined) => 
 const loggedChangesMax = 1000;
 
 export class RowSnapshots<Row> {
-  readonly table: ReadonlyMap<string, Row>;
+  readonly #table = new Map<string, Row>();
   /** Snapshots share both fields, so the base never changes, and the log only grows until both are replaced. */
   #base: ReadonlyMap<string, Row> | undefined;
   #log: RowChange<Row>[] = [];
-  /** The snapshot without pending changes, which all views of the table share. */
+  /** The snapshot without pending changes. */
   #current: Snapshot<Row> | undefined;
 
-  constructor(table: ReadonlyMap<string, Row>) {
-    this.table = table;
-  }
-
-  /** Records changes that have been applied to the table. */
-  record(changes: readonly RowChange<Row>[]): void {
+  /** Without `after`, removes the row. */
+  set(key: string, after: Row | undefined): void {
+    if (after === undefined) this.#table.delete(key);
+    else this.#table.set(key, after);
     this.#current = undefined;
-    if (this.#log.length + changes.length > loggedChangesMax) {
+    if (this.#log.length >= loggedChangesMax) {
       this.#base = undefined;
       this.#log = [];
     }
-    if (this.#base) this.#log.push(...changes);
+    if (this.#base) this.#log.push({ key, after });
   }
 
   /** Returns the table as it is now, with the pending changes applied. */
@@ -41,7 +39,7 @@ export class RowSnapshots<Row> {
   }
 
   #create(pending: readonly RowChange<Row>[]): Snapshot<Row> {
-    this.#base ??= new Map(this.table);
+    this.#base ??= new Map(this.#table);
     const base = this.#base;
     const log = this.#log;
     const { length } = log;

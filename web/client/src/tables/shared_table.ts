@@ -1,22 +1,22 @@
-// Lets the views of a table share one subscription and one copy of the rows, if their client, source and filters are equal.
+// Lets the views of a table share one subscription, if their client, user, source and filters are equal. A view must
+// copy a row before it gives it to the page, which may change it.
 //
-// A view that opens later sees the rows only after the gateway has accepted the subscription again. The client may have
-// another user by then, and the view must include everything that was stored before it opened.
+// A view that opens later sees the rows only after the gateway has accepted the subscription again. The token may have
+// other permissions, and the view must include everything that was stored before it opened.
 
 import { callOut } from "../callout.js";
+import { generationOf } from "../renewals.js";
 import type { CollectionClient, TableOptions, TableSource } from "../types.js";
 import { viewOf } from "../view.js";
 import type { Written } from "../written.js";
-import { Mirror, type MirrorWatcher, type TimedRow } from "./mirror.js";
-import { RowSnapshots } from "./row_snapshots.js";
+import { Mirror, type MirrorWatcher } from "./mirror.js";
 
-/** The open tables of each client, by their source and filters. */
+/** The open tables of each client, by their generation, source and filters. */
 const tables = new WeakMap<CollectionClient, Map<string, SharedTable<unknown>>>();
 
 class SharedTable<Row> {
   readonly mirror: Mirror<Row>;
-  /** Undefined until the rows have loaded. */
-  snapshots: RowSnapshots<TimedRow<Row>> | undefined;
+  isLoaded = false;
   /** The watchers of the handles that may see the rows. */
   readonly watchers = new Set<MirrorWatcher<Row>>();
   /** The number of open handles, including those that wait. */
@@ -30,10 +30,7 @@ class SharedTable<Row> {
     };
     this.mirror = new Mirror<Row>(client, source, options, {
       onChanges: (changes) => {
-        const { rows } = this.mirror;
-        if (rows === this.snapshots?.table)
-          this.snapshots.record(changes.map(({ key }) => ({ key, after: rows.get(key) })));
-        else this.snapshots = new RowSnapshots(rows);
+        this.isLoaded = true;
         forward((watcher) => watcher.onChanges(changes));
       },
       onState: () => forward((watcher) => watcher.onState?.()),
@@ -48,7 +45,7 @@ class SharedTable<Row> {
 /** One view's use of a table. The table closes, and its rows are freed, with its last handle. */
 export class TableHandle<Row> {
   /** Undefined until the view may see the rows, and after `close`. */
-  table: Pick<SharedTable<Row>, "mirror" | "snapshots"> | undefined;
+  table: Pick<SharedTable<Row>, "mirror"> | undefined;
   readonly #open: () => SharedTable<Row>;
   readonly #tables: Map<string, SharedTable<Row>>;
   readonly #id: string;
@@ -65,7 +62,7 @@ export class TableHandle<Row> {
     this.#open = () => new SharedTable(client, source, options);
     this.#tables = (tables.get(client) ?? new Map()) as Map<string, SharedTable<Row>>;
     // The order of keys and conditions does not matter.
-    this.#id = JSON.stringify([source, viewOf(options)], (name, value) =>
+    this.#id = JSON.stringify([generationOf(client), source, viewOf(options)], (name, value) =>
       name === "key" || name === "where" ? [value].flat().sort() : value,
     );
     this.#watcher = watcher;
@@ -114,7 +111,7 @@ export class TableHandle<Row> {
     }
     this.table = table;
     table.watchers.add(this.#watcher);
-    if (table.snapshots)
+    if (table.isLoaded)
       this.#watcher.onChanges(
         [...mirror.rows].map(([key, { payload }]) => ({ key, before: undefined, after: payload })),
       );
