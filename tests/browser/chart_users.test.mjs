@@ -152,6 +152,18 @@ describe("a chart", () => {
     assert.deepEqual([await plotsWith(sign("ann", "north")), await plotsWith(sign("bob", "south"))], [1, 0]);
   });
 
+  test("is empty during a load for which its token function has returned another user", async (t) => {
+    const { page, pattern, add, setSession, has } = await start(t);
+    await add(pattern);
+    await has([1, 1]);
+    await page.route(/\/buckets/, () => {});
+
+    await setSession(sign("bob", "south"));
+    await page.locator("streamld-chart").evaluate((chart) => chart.setAttribute("since", "-2h"));
+
+    await shows(page, ".streamld-summary");
+  });
+
   test("does not load again after a renewal with the same permissions", async (t) => {
     const { page, pattern, add, become, has, sell } = await start(t);
     await add(pattern, { client: true });

@@ -252,15 +252,26 @@ describe("a write", { concurrency: true }, () => {
     await within(write, "the write");
   });
 
-  it("does not call a failing token function for each event", async (t) => {
-    const { client, session } = await logIn(t, () => Promise.reject(new Error("offline")), { retry: { minimum: 1e9, maximum: 1e9 } });
-    const begunAt = Date.now();
-    for (let count = 0; count < 100; count += 1) {
-      client.publish("s", count).catch(() => {});
-      await nextTask();
-    }
-    assert.ok(session.calls <= 2 + (Date.now() - begunAt) / 1000, `${session.calls} calls`);
-  });
+  for (const [title, option, token] of [
+    ["fails", "token", () => Promise.reject(new Error("offline"))],
+    ["returns tokens that the gateway refuses", "token", randomUUID],
+    ["lacks the new name during an outage", "authorize", () => tokenOf("first")],
+  ])
+    it(`does not bypass the delay between attempts if the function ${title}`, async (t) => {
+      const retry = { minimum: 1e9, maximum: 1e9 };
+      const { client, session, proxy } = await logIn(t, token, { option, retry, transport: "websocket" });
+      if (option === "authorize") proxy.close();
+      client.publish("first", 0).catch(() => {});
+      await until(() => client.status.state === "waiting", "the failure");
+      const { calls } = session;
+
+      for (let count = 0; count < 20; count += 1) {
+        client.publish(`s${count}`, count).catch(() => {});
+        await nextTask();
+      }
+
+      assert.equal(session.calls, calls);
+    });
 });
 
 describe("after a change of user", { concurrency: true }, () => {
@@ -297,22 +308,43 @@ describe("after a change of user", { concurrency: true }, () => {
     await todos.cleanup();
   });
 
+  it("a TanStack DB transaction that the application is still saving fails, and its row disappears", async (t) => {
+    const [org] = await addOrganization(1);
+    const { client, become } = await logIn(t, sign("ann", org));
+    const write = () => new Promise(() => {});
+    const todos = createCollection(streamCollectionOptions({ client, stream: `${org}.todos`, getKey: ({ id }) => id, write }));
+    await todos.preload();
+    const rejection = isRejected(todos.insert({ id: 1 }).isPersisted.promise);
+
+    await become(sign("bob", org));
+
+    assert.equal(todos.size, 0);
+    await rejection;
+    await todos.cleanup();
+  });
+
   for (const [title, first] of [
     ["the previous user", "ann"],
     ["a visitor", null],
   ])
-    it(`a watch aborts the call of ${title}, and refreshes without a pause`, async (t) => {
+    it(`a watch aborts the call of ${title}, waits for its end, and refreshes soon`, async (t) => {
       const [org, orders] = await addOrganization("tea");
       const { client, become } = await logIn(t, first && sign(first, org));
       await client.renewToken();
       const calls = new Inbox();
       const errors = [];
-      const refresh = ({ signal }) => new Promise((finish) => calls.push({ signal, finish }));
+      let count = 0;
+      const refresh = ({ signal }) =>
+        new Promise((finish) => {
+          count += 1;
+          calls.push({ signal, finish });
+        });
       t.after(watchStreams(orders, refresh, { client, interval: 1e9, onStatus: ({ error }) => error && errors.push(error) }));
-      const { signal } = await calls.next();
+      const { signal, finish } = await calls.next();
 
       await become(sign("bob", org));
-      assert.ok(signal.aborted);
+      assert.deepEqual([signal.aborted, count], [true, 1]);
+      finish();
       const second = await calls.next("the call for Bob");
       await become(sign("bob", org));
       assert.ok(!second.signal.aborted);

@@ -10,6 +10,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import WebSocket from "ws";
 import { createStreamCollection, streamCollectionOptions } from "../../web/client/dist/collection.js";
+import { createStreamStore } from "../../web/client/dist/store.js";
 import { allTransports, connect } from "../support/client.mjs";
 import { dateIn, jwt } from "../support/credentials.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
@@ -170,6 +171,21 @@ describe("a shared table", () => {
 
     assert.equal(synced.length, 2);
     assert.deepEqual([...(await rowsOf(2, table)), ...(await rowsOf(2))], Array(4).fill(JSON.parse(text)));
+  });
+
+  it("is not changed through a list that shares its subscription", async (t) => {
+    const client = connect(t, gateway);
+    await put(gateway, "listed", "a", { price: 3 });
+    const list = createStreamStore("listed", { client, from: "latest" });
+    t.after(list.subscribe(() => {}));
+    mountTable(t, client, "listed");
+    await until(() => list.getSnapshot().events.length === 1, "the event");
+
+    list.getSnapshot().events[0].payload.price = 300;
+
+    const { store } = mountTable(t, client, "listed");
+    await until(() => store.getSnapshot().isReady, "the rows");
+    assert.equal(store.getSnapshot().rows.get("a").price, 3);
   });
 
   it("updates the other views if one of them throws", async (t) => {

@@ -29,13 +29,14 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties = `
-  addresses allowance authorOf canFallBack canRenew canShare canSkip currentForWrite delayMs endsPresence enterAgain
-  feeds forUpload forgetNames forgetPresence gatherSoon handOut hasBacklog hasReceived identified interrupt isAccepted
-  isAnswered isAvailable isBehind isLoggedOut isMerged isSetAside lacksEpoch lastTransport mayBeBlocked mayLoadInBulk
-  meetGap newerThan nextRef nextStart oldestPayload onAlive onLoad onMessage onReady onToken openFeeds openQueued
-  progress readers refuseLargest rejectBefore rejectsWrites renewPresence replacesLinks requests resetIfDone restart
-  retryLater sentWith setToken skipBacklog subject subscriptions tellInTurn tokenCalls topic trackCompleteness
-  upstream usesHttp waitForStart wasAccepted`;
+  addresses allowance authorOf begunAt canFallBack canRenew canShare canSkip couldMiss currentForWrite delayMs
+  endsPresence enterAgain feeds forUpload forgetNames forgetPresence gatherSoon handOut hasBacklog hasReceived
+  identified intercept interrupt isAccepted isAnswered isAvailable isBehind isDownloading isEmpty isExact isLoggedOut
+  isMerged isRefused isSerial isSetAside isTooLarge lacksEpoch lastTransport mayBeBlocked mayLoadInBulk meetGap
+  newerThan nextRef nextStart oldestPayload onAlive onFault onLoad onMessage onReady onToken openAll openFeeds
+  openQueued permits progress readers refusals refuseLargest rejectBefore renewPresence replacesLinks requests
+  resetIfDone restart retryAfter retryLater sentWith setToken skipBacklog subject subscriptions supersede tellInTurn
+  tokenCalls topic trackCompleteness upstream usesHttp waitForStart wasAccepted workerName`;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {

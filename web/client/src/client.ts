@@ -13,6 +13,7 @@ import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
 import { ConnectionSet } from "./subscriptions/connection_set.js";
+import { nextTask } from "./timers.js";
 import type { TokenChange } from "./token_change.js";
 import type { Settings } from "./transports.js";
 import type {
@@ -219,6 +220,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     if (!credentials.canRenew) return;
     for (const listener of [...this.renewalListeners])
       if (this.renewalListeners.delete(listener)) callOut(listener, undefined);
+    await nextTask(); // The rejected changes of a table are rolled back by then.
   }
 
   /** That of the first connection with something to do; there is seldom another. */
@@ -322,7 +324,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
         () => (canRepeat ? credentials.currentForWrite(names) : credentials.newerThan()),
         canRepeat,
       );
-    this.#httpWrites.set(write, credentials.authorOf(names, !canRepeat));
+    this.#httpWrites.set(write, credentials.authorOf(names, true, !canRepeat));
     return new Promise<Result>((resolve, reject) => {
       signal.onabort = () => reject(signal.reason);
       run(ask, signal).then(resolve, reject);
@@ -335,10 +337,13 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
 
   /** Sends a write over the main connection. */
   #send(name: string, request: Request, signal?: AbortSignal, hold?: Promise<unknown>) {
-    const author = this.#settings.credentials.authorOf([name]);
+    const { requests, status } = this.#main;
+    // During an outage, only the first write may bypass the delay between attempts.
+    const mayAsk = requests.isEmpty || (status.state === "open" && !status.reason);
+    const author = this.#settings.credentials.authorOf([name], mayAsk);
     const { identified } = author;
     const ready = hold && identified ? Promise.all([hold, identified]) : (hold ?? identified);
-    return this.#main.requests.send(request, signal, ready, author);
+    return requests.send(request, signal, ready, author);
   }
 
   /** Returns what a publish to these streams has to wait for, so that the earlier subscriptions receive it. */

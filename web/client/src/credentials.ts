@@ -9,8 +9,6 @@ const tokenTimeout = 30_000;
 const delayMax = 2 ** 31 - 1;
 /** `authorize` also receives this many recent names, so that a page which alternates between them keeps its token. */
 const recentNamesMax = 16;
-/** While the token function fails, writes call it at most this often. */
-const writeRetryMs = 1000;
 
 export interface Token {
   readonly text: string | undefined;
@@ -56,7 +54,6 @@ export class Credentials {
   #renewal: Author = { call: 0 };
   /** The authors that wait for a call which their own write needs. */
   readonly #asking = new Set<Author>();
-  #writesAskAt = 0;
   /** The names of the last call of `authorize`. Those that were still in use come last. */
   #recent: readonly string[] = [];
 
@@ -103,18 +100,20 @@ export class Credentials {
     return result;
   }
 
-  /** Returns the author of a write that begins now. It asks for a token at once, because a later one may be another user's. */
-  authorOf(names: readonly string[], needsNewToken = false): Author {
+  /**
+   * Returns the author of a write that begins now. A write that needs a token asks at once, because a later token may be
+   * another user's. Without `mayAsk`, it can only share a call that is already due.
+   */
+  authorOf(names: readonly string[], mayAsk: boolean, needsNewToken?: boolean): Author {
     if (this.#renewal.call > this.#finishedCalls) return this.#renewal;
     const suffices = (token?: Pick<Token, "names">) =>
       !needsNewToken && token && covers(token, names);
-    if (!this.canRenew || suffices(this.token) || Date.now() < this.#writesAskAt)
+    const isRunning = suffices(this.#running);
+    if (!this.canRenew || suffices(this.token) || !(mayAsk || isRunning || this.#next))
       return { call: this.#finishedCalls };
-    const call = this.calls + (suffices(this.#running) ? 0 : 1);
-    const identified = this.newerThan(call - 1)
-      .catch(() => (this.#writesAskAt = Date.now() + writeRetryMs))
-      .then(() => this.#asking.delete(author));
-    const author: Author = { call, identified };
+    const call = this.calls + (isRunning ? 0 : 1);
+    const finish = () => this.#asking.delete(author);
+    const author: Author = { call, identified: this.newerThan(call - 1).then(finish, finish) };
     this.#asking.add(author);
     return author;
   }
@@ -148,7 +147,6 @@ export class Credentials {
         if (!text || change.endsPresence) this.forgetNames();
         const fetched = { text, call, names };
         this.#history = history;
-        this.#writesAskAt = 0;
         this.token = fetched;
         this.#host.onToken(fetched, change);
         return fetched;

@@ -20,7 +20,7 @@ export const isRefusal = (error: unknown): boolean =>
 /** Calls `listener` for each new token that has this effect. The client's connections already have that token. */
 export function onTokenChange(
   client: object | undefined,
-  effect: keyof TokenChange,
+  effect: "rejectsWrites" | "resetsViews" | "refreshesWatches", // build.mjs shortens the other names.
   listener: () => void,
 ): Cancel {
   const listeners = (client as RenewalSource | undefined)?.tokenListeners;

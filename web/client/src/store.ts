@@ -4,6 +4,7 @@ import { parseDuration } from "./duration.js";
 import { ExternalStore } from "./external_store.js";
 import { addLosses, withStale } from "./incomplete.js";
 import { pageClient } from "./page_client.js";
+import { copyPayload } from "./tables/copy_payload.js";
 import type {
   Client,
   EndReason,
@@ -245,7 +246,7 @@ class Store<Payload>
 
   #take(event: StreamEvent<Payload>): void {
     this.#firstReceived ??= event.sequence;
-    this.#fresh.push(event);
+    this.#fresh.push({ ...event, payload: copyPayload(event.payload) }); // Other views can share the event.
     // What the view has is further back than the newest of these: a hidden page is seldom told.
     if (!this.#periodMs && this.#fresh.length >= 2 * this.#max)
       this.#beginAnew(this.#fresh.slice(-this.#max));

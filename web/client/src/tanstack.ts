@@ -3,6 +3,7 @@
 
 import { callOut, report } from "./callout.js";
 import { withStale } from "./incomplete.js";
+import { StreamldError } from "./index.js";
 import { pageClient } from "./page_client.js";
 import { afterRenewal, isRefusal, onTokenChange } from "./renewals.js";
 import { locateRow, nameOf } from "./row_id.js";
@@ -157,7 +158,9 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     );
   };
   const persist: Persist<Row> = async ({ transaction }) => {
-    await (options.write ? save(transaction) : Promise.all(transaction.mutations.map(store)));
+    await (options.write
+      ? whileUserStays(client(), () => save(transaction))
+      : Promise.all(transaction.mutations.map(store)));
   };
   const handlers = { onInsert: persist, onUpdate: persist, onDelete: persist };
   return {
@@ -166,6 +169,16 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     ...handlers,
     utils: { incomplete: () => incomplete },
   };
+}
+
+/** TanStack DB shows the rows of a transaction until it ends, so it must end when its user leaves. */
+function whileUserStays(client: CollectionClient, save: () => Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const cancel = onTokenChange(client, "rejectsWrites", () =>
+      reject(new StreamldError("user-changed", "the user changed before the write was confirmed")),
+    );
+    save().then(resolve, reject).finally(cancel);
+  });
 }
 
 function write<Row>(

@@ -1,7 +1,8 @@
 // Runs a query of the application again whenever a stream reports a change.
 //
 // The result is exact because an event follows its commit. The event either precedes the start of the subscription or is
-// delivered or reported as skipped, and a call begins after each of these. Calls never overlap, so an older result cannot replace a newer one.
+// delivered or reported as skipped, and a call begins after each of these. Calls never overlap, so an older result
+// cannot replace a newer one.
 
 import { retryDelay } from "./backoff.js";
 import { callOut } from "./callout.js";
@@ -41,6 +42,8 @@ export interface WatchOptions {
 export type Refresh = (call: { readonly signal: AbortSignal }) => unknown;
 
 const callTimeoutMs = 30_000;
+/** The longest pause after a change of user. Without one, a `refresh` that renews the token could loop at full speed. */
+const urgentPauseMs = 250;
 const backoff = { minimum: 500, maximum: 30_000 };
 
 /**
@@ -53,9 +56,9 @@ export function watchStreams(
   { client = pageClient(), interval = 250, onStatus = logError }: WatchOptions = {},
 ): () => void {
   const subscriptions = new Map<TableSource, Subscription | PatternSubscription>();
-  let isStopped = false;
+  const stopped = new AbortController();
   let pauseTimer: ReturnType<typeof setTimeout> | undefined;
-  let endPause = () => {};
+  let endPause: (() => void) | undefined;
   let call: AbortController | undefined;
   let isDue = true;
   let failures = 0;
@@ -63,16 +66,16 @@ export function watchStreams(
   let error: Error | undefined;
   let reported: WatchStatus | undefined;
 
-  // The previous user's rows must neither arrive later nor stay for a pause.
+  // The previous user's rows must neither arrive later nor stay for a long pause.
   const stopFollowing = onTokenChange(client, "refreshesWatches", () => {
     call?.abort();
     failures = 0;
-    endPause();
+    if (endPause) pause(endPause);
     invalidate();
   });
 
   function stop(): void {
-    isStopped = true;
+    stopped.abort();
     stopFollowing();
     clearTimeout(pauseTimer);
     call?.abort();
@@ -95,13 +98,13 @@ export function watchStreams(
       error,
       incomplete: reasons.length > 0 ? reasons : undefined,
     };
-    if (isStopped || (reported && isSame(status, reported))) return;
+    if (stopped.signal.aborted || (reported && isSame(status, reported))) return;
     reported = status;
     callOut(onStatus, status);
   }
 
   function end(cause?: Error): void {
-    if (isStopped) return;
+    if (stopped.signal.aborted) return;
     stop();
     callOut(onStatus, { state: "closed", error: cause, incomplete: undefined });
   }
@@ -137,7 +140,7 @@ export function watchStreams(
   }
 
   function subscribe(source: TableSource): void {
-    if (isStopped) return;
+    if (stopped.signal.aborted) return;
     follow(source).catch((cause) => (cause?.code === "gap" ? subscribe(source) : end(cause)));
   }
 
@@ -147,11 +150,13 @@ export function watchStreams(
     call = current;
     isDue = false;
     try {
-      await withTimeout(callTimeoutMs, async () => refresh({ signal }), undefined, [signal]);
+      await withTimeout(callTimeoutMs, async () => refresh({ signal }), undefined, [
+        stopped.signal,
+      ]);
       error = undefined;
       failures = 0;
     } catch (cause) {
-      if (signal.aborted) return isStopped ? undefined : refreshOnce(); // The user has changed.
+      if (signal.aborted) return; // The watch has stopped, or the user has changed.
       current.abort();
       error = cause as Error;
       failures += 1;
@@ -159,18 +164,22 @@ export function watchStreams(
     }
   }
 
+  /** A call that is aborted although it has not failed was made for the previous user. */
+  function pause(resume: () => void): void {
+    const isUrgent = call?.signal.aborted && !failures;
+    const usualMs = Math.max(interval, failures && retryDelay(failures, backoff));
+    endPause = resume;
+    clearTimeout(pauseTimer);
+    pauseTimer = setTimeout(resume, isUrgent ? Math.min(interval, urgentPauseMs) : usualMs);
+  }
+
   async function run(): Promise<void> {
     report();
-    while (!isStopped) {
+    while (!stopped.signal.aborted) {
       await refreshOnce();
       report();
-      const pauseMs = Math.max(interval, failures && retryDelay(failures, backoff));
-      if (isStopped) return;
-      await new Promise<void>((resolve) => {
-        endPause = resolve;
-        pauseTimer = setTimeout(resolve, pauseMs);
-      });
-      clearTimeout(pauseTimer);
+      if (!stopped.signal.aborted) await new Promise<void>(pause);
+      endPause = undefined;
       if (!isDue) await new Promise<void>((resolve) => (wake = resolve));
     }
   }

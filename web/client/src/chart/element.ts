@@ -26,8 +26,8 @@ export class ChartElement extends Base implements StreamldChartElement {
   #feed: Feed | undefined;
   /** What the feed was created with. */
   #inputs: readonly unknown[] = [];
-  /** The `sub` of the feed's token, or else the token or its function. */
-  #user: Access["token"];
+  /** The feed's client, and the `sub` of its token, or else the token or its function. */
+  #user: readonly unknown[] = [];
   #view: View | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isDrawDue = false;
@@ -111,6 +111,7 @@ export class ChartElement extends Base implements StreamldChartElement {
       this.#feed = new Feed(access, settings, this.clientWidth || innerWidth, (mustClear) =>
         mustClear ? this.#clear() : this.#requestDraw(),
       );
+      this.#feed.subject = previous?.subject;
       this.#clearForOtherUser(access);
       const seriesOf = ({ stream, match, by }: Settings) => JSON.stringify([stream, match, by]);
       if (previous && seriesOf(previous.settings) === seriesOf(settings))
@@ -119,9 +120,9 @@ export class ChartElement extends Base implements StreamldChartElement {
     this.#draw();
   }
 
-  #clearForOtherUser({ token }: Access): void {
-    const user = (typeof token === "string" && subjectOf(token)) || token;
-    if (user !== this.#user) this.#clear();
+  #clearForOtherUser({ token, client }: Access): void {
+    const user = [client, (typeof token === "string" && subjectOf(token)) || token];
+    if (user.some((part, index) => part !== this.#user[index])) this.#clear();
     this.#user = user;
   }
 

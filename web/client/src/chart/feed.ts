@@ -52,6 +52,8 @@ export class Feed {
   guesses = "";
   advice: readonly string[] = [];
   palette = new Palette();
+  /** The `sub` of the token with which the visible data was loaded, perhaps by the previous feed. */
+  subject: string | undefined;
   readonly settings: Settings;
   readonly clock = new FeedClock();
   readonly #access: Access;
@@ -158,6 +160,9 @@ export class Feed {
     const run = async () => {
       await pause(delayMs, signal);
       const sample = await this.#readSample(signal);
+      const { subject } = this.#requests;
+      if (this.subject && subject !== this.subject) this.#clear();
+      this.subject = subject;
       await this.#load(sample, choose(this.settings, sample), signal);
       await this.#watchDefaults(sample, signal);
     };
@@ -287,12 +292,15 @@ export class Feed {
   async #watchDefaults(first: Sample, signal: AbortSignal): Promise<void> {
     const outcomeOf = (sample: Sample) =>
       JSON.stringify([choose(this.settings, sample), sample.storedAt.length > 0]);
+    // A function that invents a `sub` for each token must not cause one load after another.
+    const hasOneUser = this.#requests.subject === this.subject;
     let size = first.storedAt.length;
     for (let due = 0; size < sampleSize && due < sampleSize; ) {
       await pause(250, signal);
       if (this.#received < due) continue;
       const received = this.#received;
       const sample = await this.#readSample(signal);
+      if (hasOneUser && this.#requests.subject !== this.subject) return this.#startEmpty();
       if (outcomeOf(sample) !== outcomeOf(first)) return this.#start(0);
       if (this.choices) this.advice = advise(this.settings, sample, this.choices);
       size = sample.storedAt.length;
