@@ -110,7 +110,8 @@ describe("a connection", () => {
 });
 
 describe("a new token", () => {
-  /** `-` is no token, and `x1` an opaque one. Other words are JWTs, whose letters are the `sub`. `!` marks `renewToken()`. */
+  // Each row lists the results of the token function in order. `-` stands for a missing token, and `x1` for an opaque
+  // token. Any other word is a JWT, and its letters are the `sub`. A trailing `!` means that `renewToken()` made the call.
   function tokenOf(word) {
     const [, sub] = /^([a-z]*)/.exec(word);
     if (word === "-") return undefined;

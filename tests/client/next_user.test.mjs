@@ -12,10 +12,10 @@ import { createCollection } from "@tanstack/db";
 import { streamCollectionOptions } from "../../web/client/dist/collection.js";
 import { watchStreams } from "../../web/client/dist/store.js";
 import { allTransports, connect, record } from "../support/client.mjs";
-import { everything } from "../support/closed_gateway.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
 import { as, dateIn, jwt, operatorFile, tokenLines, tokenOf } from "../support/credentials.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
-import { at, call, publish, readAll } from "../support/http.mjs";
+import { at, call, publish, readAll, subscriptionCount } from "../support/http.mjs";
 import { CutProxy } from "../support/proxy.mjs";
 import { secret } from "../support/revocations.mjs";
 import { Inbox, until, within } from "../support/wait.mjs";
@@ -151,6 +151,22 @@ for (const transport of allTransports)
       await Promise.all([run("ann"), run(undefined)]);
     });
 
+    it("the automatic renewal of a revoked opaque token empties no view and rejects no write", async (t) => {
+      const closed = await startClosedGateway(t, { first: everything, second: everything });
+      await publish(closed, "orders", '"tea"', { query: "?key=1" });
+      let calls = 0;
+      const client = connect(t, closed, { transport, token: () => tokenOf(++calls === 1 ? "first" : "second") });
+      const views = [mountTable(t, client, "orders"), mountTable(t, client, { match: "orders*" }), mountList(t, client, "orders")];
+      await Promise.all(views.map((view) => view.shows("tea")));
+
+      closed.revoke("first");
+      await until(async () => (await within(client.publish("log", 1), "the write")) && calls > 1, "the renewal");
+
+      await publish(closed, "orders", '"milk"', { query: "?key=2" });
+      await Promise.all(views.map((view) => view.shows("milk,tea")));
+      for (const { shown } of views) assert.deepEqual(shown, ["loading", "tea", "milk,tea"]);
+    });
+
     it("an opaque token that the client renews by itself keeps views and writes, and renewToken() keeps only the writes", async (t) => {
       const [org, orders] = await addOrganization("tea");
       const { client, session, become, proxy, reconnect } = await logIn(t, tokenOf("first"), { transport, option: "authorize" });
@@ -282,12 +298,13 @@ describe("after a change of user", { concurrency: true }, () => {
     proxy.hold();
     record(client, orders, { last: 100 }).subscription.closed.catch(() => {});
     const list = mountList(t, client, orders);
+    await until(async () => (await subscriptionCount(gateway, orders)) === 1, "the request with the previous token");
 
     await become(sign(undefined, south));
     proxy.release();
 
     await list.shows("forbidden");
-    assert.deepEqual(list.shown, ["loading", "forbidden"]);
+    assert.deepEqual([list.shown, sizesOf(list)], [["loading", "forbidden"], [0]]);
   });
 
   it("a TanStack DB collection is empty, even while a transaction is pending", async (t) => {

@@ -17,7 +17,7 @@ import { bundle } from "../support/bundle.mjs";
 import { connect } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
 import { publish, subscriptionCount } from "../support/http.mjs";
-import { until } from "../support/wait.mjs";
+import { until, within } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
 
 async function bundleExample() {
@@ -63,7 +63,7 @@ describe("in Vue", () => {
     await state.client.renewToken();
 
     for (const subscription of state.subscriptions) {
-      const { value } = await subscription[Symbol.asyncIterator]().next();
+      const { value } = await within(subscription[Symbol.asyncIterator]().next(), "the event");
       assert.equal(value.payload.left, 3);
       subscription.close();
     }

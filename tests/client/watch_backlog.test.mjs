@@ -41,8 +41,11 @@ async function startWatch(t, transport, kind, adapt = (options) => options) {
   const callsAfter = async (work) => {
     const [before, livesBefore] = [calls, lives];
     proxy.goSilent();
-    // A poll must be under way, so that the cut ends the link.
-    await until(() => proxy.cut() ?? state !== "live", "the end of the link");
+    // A polling client notices a cut only during a poll, so the test repeats it.
+    await until(() => {
+      proxy.cut();
+      return state !== "live";
+    }, "the end of the link");
     await work();
     proxy.speakAgain();
     proxy.cut();
