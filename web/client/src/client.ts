@@ -220,7 +220,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     if (!credentials.canRenew) return;
     for (const listener of [...this.renewalListeners])
       if (this.renewalListeners.delete(listener)) callOut(listener, undefined);
-    await nextTask(); // The rejected changes of a table are rolled back by then.
+    await nextTask(); // This gives the tables time to roll back their rejected changes.
   }
 
   /** That of the first connection with something to do; there is seldom another. */

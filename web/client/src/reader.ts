@@ -56,7 +56,7 @@ export interface Upstream {
 }
 
 /** For watches. The subscription may then skip stored events whenever it resumes, and calls `onSkip` if it has. */
-export interface SkipOptions {
+interface SkipOptions {
   readonly onSkip?: () => void;
 }
 

@@ -166,7 +166,7 @@ export class Requests {
     for (const pending of this.#requests.values()) pending.sentWith = undefined;
   }
 
-  /** Rejects the writes of the users before this call of the token function. */
+  /** This call of the token function has returned another user. Rejects the writes that belong to earlier users. */
   rejectBefore(call: number): void {
     this.#userSince = call;
     for (const [ref, pending] of this.#requests)

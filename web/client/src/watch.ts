@@ -32,7 +32,7 @@ export interface WatchStatus {
 export interface WatchOptions {
   /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: Pick<Client, "subscribe" | "subscribeMatching">;
-  /** The least pause between two calls, in milliseconds. The default is 250. */
+  /** The least pause between two calls, in milliseconds. The default is 250. A change of user shortens a longer pause. */
   readonly interval?: number;
   /** Called with the status when the watch starts, and after each change. By default, errors are logged. */
   readonly onStatus?: (status: WatchStatus) => void;
@@ -164,7 +164,7 @@ export function watchStreams(
     }
   }
 
-  /** A call that is aborted although it has not failed was made for the previous user. */
+  /** Starts or restarts the pause. It is short if a change of user has aborted the last call. */
   function pause(resume: () => void): void {
     const isUrgent = call?.signal.aborted && !failures;
     const usualMs = Math.max(interval, failures && retryDelay(failures, backoff));

@@ -54,7 +54,7 @@ export function borrowClient(
   return entry.client;
 }
 
-/** Lends a client with outdated permissions no more, and lets the charts that still use it notice the change. */
+/** Removes a client with outdated permissions from the pool, and renews its token for the charts that still use it. */
 export function retireClient(client: ChartClient | undefined): void {
   for (const entry of pool)
     if (entry.client === client && pool.delete(entry)) entry.client.renewToken().catch(() => {});

@@ -17,7 +17,7 @@ import { withTimeout } from "../timers.js";
 import type { Settings } from "../transports.js";
 import type { Refusal, ServerMessage } from "../wire.js";
 
-/** A link over HTTP must still receive its first message in time afterwards. */
+/** The timeout of `hasBacklog`. It leaves an HTTP link time to receive its first message within `openingMs`. */
 const backlogTimeoutMs = 3000;
 
 export interface TrafficHost extends SubscriptionHost {
