@@ -45,6 +45,8 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     name_set_ptr granted = narrow_grant(patterns, name());
     if (patterns_of(granted) == patterns_of(granted_)) return;
     skip_unmatched(); // The new grant applies only to later events.
+    // A conflated reader would otherwise pass the entries of others only at its next tick.
+    if (round_ && is_caught_up() && has_passed_matches()) skip_to({timer().newest()});
     leave_feed();
     granted_ = std::move(granted);
     slices_.reset();

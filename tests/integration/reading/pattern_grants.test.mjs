@@ -49,17 +49,21 @@ test("a returning tenant reads only its own part of the journal", async (t) => {
 
 for (const options of [{}, { conflate: "100ms" }])
   test(`a new token changes the streams of an idle subscriber from then on: ${JSON.stringify(options)}`, async (t) => {
-    const gateway = await startClosedGateway(t, { first: { subscribe: ["orders.1"] }, second: { subscribe: ["*.2"] } });
-    const [client, witness] = [await subscribe(t, gateway, "first", options), await subscribe(t, gateway, "tester", options)];
-    for (const [round, role, stream] of [
-      [1, "first", 1],
-      [2, "second", 2],
-      [3, "first", 1],
+    const gateway = await startClosedGateway(t, { first: { subscribe: ["orders.1"] }, second: { subscribe: ["*.2"] } }, ["--shards", "1"]);
+    // The witness shows that the client's shard knows of an event.
+    const [client, witness] = [await subscribe(t, gateway, "first", options), await subscribe(t, gateway, "tester")];
+    for (const [role, own, other] of [
+      ["first", "orders.1", "orders.2"],
+      ["second", "orders.2", "orders.1"],
+      ["first", "orders.1", "orders.2"],
     ]) {
       await client.ask({ "@type": "Authenticate", token: tokenOf(role) });
-      await publishMany(gateway, eventsFor(["orders.1", "orders.2"]));
-      assert.equal(await nextEvent(client), `orders.${stream}:${round}`);
-      await witness.frame("orders.2");
+      await publish(gateway, other, 1);
+      const sequence = await publish(gateway, own, 1);
+      assert.equal(await nextEvent(client), `${own}:${sequence}`);
+      // With conflation, the next token arrives before the tick that follows this event. Its key keeps it from being replaced.
+      await publish(gateway, other, 1, { query: "?key=late" });
+      for (let n = 0; n < 3; n += 1) await nextEvent(witness);
     }
   });
 
