@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { env } from "node:process";
 import { describe, it } from "node:test";
+import { assertPeak, becomesIdle, heldBytes, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
 import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
@@ -17,7 +18,6 @@ import { needsMount } from "../../support/tools.mjs";
 import { openReader, readEach } from "../../support/transports.mjs";
 import { until, within, workloadSeconds } from "../../support/wait.mjs";
 import { WsClient } from "../../support/websocket.mjs";
-import { assertPeak, becomesIdle, heldBytes, limit, mebibyte, startWithLimit } from "./container.mjs";
 
 const crowd = Number(env.STREAMLD_CROWD ?? 1);
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));

@@ -10,12 +10,12 @@ import { env } from "node:process";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import WebSocket, { createWebSocketStream } from "ws";
+import { assertPeak, becomesIdle, limit, startWithLimit } from "../../support/container.mjs";
 import { at, publishBatch, streamInfo } from "../../support/http.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { generator, seed } from "../../support/random.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { within, workloadSeconds } from "../../support/wait.mjs";
-import { assertPeak, becomesIdle, limit, startWithLimit } from "./container.mjs";
 
 const ndjson = "application/x-ndjson";
 const text = (bytes) => JSON.stringify("x".repeat(bytes - 2));

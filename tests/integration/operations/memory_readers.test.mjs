@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { assertPeak, heldBytes, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
 import { assertProblem, at, call, publish, publishBatch } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
@@ -15,7 +16,6 @@ import { listedProblem } from "../../support/status.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
 import { WsClient } from "../../support/websocket.mjs";
-import { assertPeak, heldBytes, limit, mebibyte, startWithLimit } from "./container.mjs";
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 const fill = (gateway, events, bytes) => publishBatch(gateway, "feed", new Array(events).fill(JSON.stringify("x".repeat(bytes))));

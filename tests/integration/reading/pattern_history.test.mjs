@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { env } from "node:process";
 import { before, describe, test } from "node:test";
+import { becomesIdle, heldBytes, limit, underLimit } from "../../support/container.mjs";
 import { as, operatorFile, tokenLines } from "../../support/credentials.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { at, call } from "../../support/http.mjs";
@@ -16,7 +17,6 @@ import { deleteStream } from "../../support/retention.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { eventsPath, openReader } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
-import { becomesIdle, heldBytes, limit, underLimit } from "../operations/container.mjs";
 import { Valve } from "./completeness/valve.mjs";
 import { publishRounds, trim } from "./fleet.mjs";
 

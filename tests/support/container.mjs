@@ -2,9 +2,9 @@
 // The scenario `memory` of ./dev deployments has a real limit.
 
 import assert from "node:assert/strict";
-import { startGateway } from "../../support/gateway.mjs";
-import { metric } from "../../support/metrics.mjs";
-import { until } from "../../support/wait.mjs";
+import { startGateway } from "./gateway.mjs";
+import { metric } from "./metrics.mjs";
+import { until } from "./wait.mjs";
 
 export const mebibyte = 2 ** 20;
 export const limit = 256 * mebibyte;
