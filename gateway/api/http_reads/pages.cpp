@@ -6,6 +6,7 @@
 #include "api/http_reads/page.hpp"
 #include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
+#include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
 #include "delivery/page_sink.hpp"
 #include "hub/stream/stream_subscription.hpp"
@@ -71,15 +72,26 @@ subscribe_request requested_page(const exchange& request) {
         if (!before) throw problem(kind::invalid_cursor, "`before` must be a sequence number");
         wanted.through = std::max<offset_t>(*before - 1, 0);
         wanted.start = {store::start_kind::last, static_cast<offset_t>(limit)};
+        // The search limits the payloads, but a read also counts keys.
+        wanted.page_size.bytes_max *= 2;
     }
     return wanted;
+}
+
+/// A client that half-closes its connection looks as if it had left, so short work continues.
+bool has_client_left(exchange& request, watchdog::clock::time_point received_at) {
+    const bool is_long = watchdog::clock::now() - received_at > std::chrono::seconds(1);
+    return is_long ? request.http->has_client_left() : request.http->out().is_closed();
 }
 
 /// Returns the end of the range. A gap ends the page early, and the next request reports it.
 boost::asio::awaitable<offset_t>
 fill_page(exchange& request, opened_read opened, page_sink& page, page_facts& facts) {
+    bounded_read::timeout_check is_abandoned;
+    if (const backward_limits* const backward = opened.request.backward)
+        is_abandoned = [backward](auto /*now*/) { return backward->has_client_left(); };
     bounded_read read(request, transport::longpoll, std::move(opened), page);
-    co_await read.poll(nullptr);
+    co_await read.poll(std::move(is_abandoned));
     const auto& source = read.source<stream_subscription>();
     count_events(facts, page, source);
     // If compaction has overtaken a table reader, its table is complete only at the new horizon.
@@ -141,22 +153,22 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
 
 answer_t answer_page(exchange& request, wire_format format) {
     subscribe_request wanted = requested_page(request);
+    const auto has_left = [&] { return has_client_left(request, wanted.received_at); };
+    const backward_limits backward{page_bytes_max, has_left};
+    if (wanted.through) wanted.backward = &backward;
     for (;;) {
         opened_read opened = co_await open_read(request, wanted, format);
         if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
         page_facts facts = facts_at_start(opened, format, wanted.page_size.events_max);
-        page_sink page(facts.limit, page_bytes_max, request.http->memory());
+        // The start of a backward page already limits its size.
+        const std::size_t bytes_max = wanted.through ? SIZE_MAX : page_bytes_max;
+        page_sink page(facts.limit, bytes_max, request.http->memory());
         const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
         // The client of a backward page does not read on, so no later request would report the gap.
-        if (wanted.through && page.told_gap()) continue;
-        // A backward page that is too large must lose its oldest events, not its newest.
-        if (wanted.through && facts.count > 0 && !page.is_full() && facts.scanned < end) {
-            const offset_t fitting = end - static_cast<offset_t>(facts.count);
-            wanted.start = {
-                store::start_kind::after, wanted.view.is_filtered() ? facts.scanned : fitting};
-            wanted.through = end;
-            continue;
-        }
+        if (wanted.through && page.told_gap() && !has_left()) continue;
+        // The client has left, or the stream has changed between the search and the read.
+        if (wanted.through && !page.is_full() && facts.scanned < end)
+            throw problem(kind::store_unavailable, "the read was interrupted; retry later");
         if (!wanted.through) facts.set_head(end);
         auto answer = page_response(request, facts, page.events());
         // A Link header in a 304 would replace the cached links, including the one to the next

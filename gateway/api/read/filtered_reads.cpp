@@ -1,6 +1,9 @@
 #include "api/read/filtered_reads.hpp"
 
+#include "api/http/problem.hpp"
+
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -10,47 +13,150 @@ namespace {
 
 constexpr offset_t scan_step_events = 1024;
 
+/// Counts events from the newest to the oldest, until a page is full.
+class backward_count {
+public:
+    backward_count(offset_t events, const backward_limits* page) noexcept
+        : left_(events), room_(page != nullptr ? page->bytes_max : SIZE_MAX) {}
+
+    /// Returns false if the event does not fit. As in a forward page, the size of the newest event
+    /// does not count.
+    bool add(std::size_t bytes) noexcept {
+        if (std::exchange(is_empty_, false)) bytes = 0;
+        if (bytes > room_) return false;
+        room_ -= bytes;
+        --left_;
+        return true;
+    }
+
+    [[nodiscard]] offset_t left() const noexcept { return left_; }
+
+private:
+    offset_t left_;
+    std::size_t room_;
+    bool is_empty_ = true;
+};
+
+struct measured_events {
+    offset_t stored = 0;
+    offset_t fitting = 0;
+};
+
+/// Finds how many of the last `search.count` events fit into a page, without reading them.
+boost::asio::awaitable<measured_events> measure_last(
+    read_queue& queue, const std::string& stream, search_cursor search, const backward_limits* page
+) {
+    const offset_t after = std::max<offset_t>(search.through - search.count, 0);
+    const std::vector<std::uint32_t> sizes = co_await queue.run(
+        queue.deadline(), &store::engine::payload_sizes, stream, after, search.through
+    );
+    backward_count count(search.count, page);
+    const auto fits = [&count](std::uint32_t size) { return count.add(size); };
+    const auto end = std::find_if_not(sizes.rbegin(), sizes.rend(), fits);
+    co_return measured_events{std::ssize(sizes), end - sizes.rbegin()};
+}
+
+/// Scans a stream backwards in steps. The store reads only forwards, so a step must be read to its
+/// end before any of its matches can be used. Steps are therefore short where events are large.
+class backward_scan {
+public:
+    struct match {
+        offset_t sequence = 0;
+        std::size_t bytes = 0;
+    };
+
+    backward_scan(read_queue& queue, const std::string& stream, const view_options& view)
+        : queue_(queue), view_(view), request_{
+                                          .stream = stream,
+                                          .events_max = scan_step_events,
+                                          .key = view.only_key()} {}
+
+    /// Sets `matches` to those of one step back from `end`, and returns where that step begins.
+    /// It returns `end` itself if the step was too long, and the next one is then shorter.
+    boost::asio::awaitable<offset_t>
+    step(offset_t lowest, offset_t end, store::deadline_t deadline) {
+        constexpr offset_t reads_left_max = 8;
+        const offset_t begin = request_.after = std::max(lowest, end - length_);
+        request_.through = end;
+        matches.clear();
+        int reads = 0;
+        for (; request_.after < end; ++reads) {
+            // Each read takes its own slot, so that long searches take turns with other reads.
+            const auto page = co_await queue_.run(deadline, &store::engine::read, request_);
+            if (page.events.empty()) break;
+            const offset_t covered = page.scanned - std::exchange(request_.after, page.scanned);
+            if (end - page.scanned > reads_left_max * covered) {
+                length_ = reads_left_max / 2 * covered;
+                matches.clear();
+                co_return end;
+            }
+            for (const store::event_view& event : page.events)
+                if (view_.matches(event)) matches.push_back({event.offset, event.payload.size()});
+        }
+        if (reads <= 2) length_ = std::min(2 * length_, scan_step_events);
+        co_return begin;
+    }
+
+    std::vector<match> matches; // Ascending.
+
+private:
+    read_queue& queue_;
+    const view_options& view_;
+    store::read_request request_;
+    offset_t length_ = scan_step_events;
+};
+
 } // namespace
 
 boost::asio::awaitable<last_matches> locate_last_matches(
-    hub& shard_hub, const std::string& stream, const view_options& view, search_cursor search
+    hub& shard_hub,
+    const std::string& stream,
+    const view_options& view,
+    search_cursor search,
+    const backward_limits* page
 ) {
-    // Each step takes its own slot, so that long searches take turns with other reads.
     read_queue& queue = shard_hub.queue;
     const auto deadline = queue.deadline();
+    const bool is_measured = page != nullptr && !view.is_filtered();
+    measured_events events;
+    if (is_measured) events = co_await measure_last(queue, stream, search, page);
+    // If no event is missing, the sizes replace the read of the bounds.
+    if (events.stored > 0 && events.stored == std::min(search.count, search.through))
+        co_return last_matches{search.through - events.fitting, search.through};
+
     const store::start_point live;
-    store::read_request request{
-        .stream = stream, .events_max = scan_step_events, .key = view.only_key()};
+    const std::string key = view.only_key();
     const store::position current =
-        co_await queue.run(deadline, &store::engine::locate, stream, live, request.key);
+        co_await queue.run(deadline, &store::engine::locate, stream, live, key);
     const store::stream_bounds& bounds = current.info.bounds;
     const offset_t end = std::min(search.through, bounds.head);
-    auto count = static_cast<std::size_t>(search.count);
-    const auto distance = static_cast<offset_t>(view.is_filtered() ? scanned_events_max : count);
+    if (is_measured && std::exchange(search.through, end) > end)
+        events = co_await measure_last(queue, stream, search, page);
+    if (events.fitting < events.stored) co_return last_matches{end - events.fitting, bounds.head};
+
+    const auto distance = view.is_filtered() ? offset_t{scanned_events_max} : search.count;
     const offset_t lowest = std::min(end, std::max(bounds.horizon, end - distance));
     last_matches start{view.is_filtered() ? end : lowest, bounds.head};
-    while (count > 0 && start.after > lowest) {
-        request.through = start.after;
-        request.after = start.after = std::max(lowest, start.after - scan_step_events);
-        std::vector<offset_t> matches;
-        while (request.after < request.through) {
-            const auto page = co_await queue.run(deadline, &store::engine::read, request);
-            for (const store::event_view& event : page.events)
-                if (view.matches(event)) matches.push_back(event.offset);
-            if (page.events.empty()) break;
-            request.after = page.scanned;
+    backward_count count(search.count, page);
+    if (count.left() == 0) co_return start;
+    for (backward_scan scan(queue, stream, view); start.after > lowest;) {
+        if (page != nullptr && page->has_client_left())
+            throw problem(
+                kind::invalid_request, "the client closed the connection before the response"
+            );
+        start.after = co_await scan.step(lowest, start.after, deadline);
+        for (auto match = scan.matches.rbegin(); match != scan.matches.rend(); ++match) {
+            if (!count.add(match->bytes)) co_return last_matches{match->sequence, bounds.head};
+            if (count.left() == 0) co_return last_matches{match->sequence - 1, bounds.head};
         }
-        if (matches.size() >= count) start.after = matches[matches.size() - count] - 1;
-        count -= std::min(count, matches.size());
     }
-    if (count == 0) co_return start;
     if (lowest <= bounds.horizon) {
         const offset_t wanted = view.is_filtered() ? 0 : std::max<offset_t>(end - distance, 0);
         const read_queue::slot slot = co_await queue.take_slot(deadline);
         const auto lost = co_await shard_hub.losses.lost_events(stream, bounds, wanted, end);
         start.notice.add(lost);
     } else if (view.is_filtered()) {
-        start.notice.stop_search({static_cast<offset_t>(count), lowest});
+        start.notice.stop_search({count.left(), lowest});
     }
     co_return start;
 }

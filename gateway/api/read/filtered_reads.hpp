@@ -7,7 +7,15 @@
 #include "hub/view.hpp"
 #include "store/engine.hpp"
 
+#include <functional>
+
 namespace streamld::api {
+
+/// The further limits of the search for a backward page.
+struct backward_limits {
+    std::size_t bytes_max = 0; // Of the payloads before the newest one.
+    std::function<bool()> has_client_left;
+};
 
 struct last_matches {
     offset_t after = 0; // Precedes the matching events, or is where the search has stopped.
@@ -15,9 +23,14 @@ struct last_matches {
     read_notice notice = {};
 };
 
-/// Searches for the last `search.count` matching events up to `search.through`.
+/// Searches for the last `search.count` matching events up to `search.through`. With `page`, it
+/// finds only as many as fit into a page.
 boost::asio::awaitable<last_matches> locate_last_matches(
-    hub& shard_hub, const std::string& stream, const view_options& view, search_cursor search
+    hub& shard_hub,
+    const std::string& stream,
+    const view_options& view,
+    search_cursor search,
+    const backward_limits* page
 );
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.

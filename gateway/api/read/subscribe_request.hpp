@@ -20,6 +20,8 @@
 
 namespace streamld::api {
 
+struct backward_limits;
+
 struct pattern_request {
     name_pattern names;
     std::optional<journal_position> after; // Overrides the other start options.
@@ -35,11 +37,12 @@ struct subscribe_request {
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
     read_kind kind = read_kind::live;
-    // The next two apply only to read_kind::page.
+    // The next three apply only to read_kind::page.
     std::optional<store::offset_t> through; // The page ends here instead of at the head.
     read_size page_size;
-    std::optional<search_cursor> search; // Continues the search for `last`.
-    bool is_strict = false;              // See open_request for these two.
+    const backward_limits* backward = nullptr; // Must outlive the read.
+    std::optional<search_cursor> search;       // Continues the search for `last`.
+    bool is_strict = false;                    // See open_request for these two.
     bool allows_lost_rows = false;
     bool waits_for_mirror = false; // Even if it is a range or a page.
 
