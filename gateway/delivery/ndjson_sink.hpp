@@ -15,6 +15,10 @@ public:
 
     [[nodiscard]] bool wants_more() const noexcept override { return left_ > 0; }
 
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.is_streamed = true, .events_left = left_};
+    }
+
     void frames(const frame_slice& slice) override;
 
 private:

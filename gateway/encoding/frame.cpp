@@ -138,6 +138,13 @@ std::string_view frame_block::bytes(std::size_t from, std::size_t to) const noex
     return bytes_.substr(begin, entries_[to - 1].end - begin);
 }
 
+block_ptr frame_block::copy(std::size_t from, std::size_t to) const {
+    block_builder builder{stream_, epoch_, format_};
+    for (std::size_t i = from; i < to; ++i)
+        builder.add(sequence(i), key(i), bytes(i, i + 1));
+    return builder.finish(noticed_at_);
+}
+
 store::event_view frame_block::event(std::size_t i) const noexcept {
     return decode_stored(bytes(i, i + 1));
 }
@@ -219,12 +226,21 @@ void block_builder::add(const store::event_view& event) {
     // Most live blocks have one event, which would otherwise grow the string several times.
     if (entries_.empty()) bytes_.reserve(estimated_bytes(event));
     encode(bytes_, event, {});
+    end_frame(event.offset, event.key);
+}
+
+void block_builder::add(offset_t sequence, std::string_view key, std::string_view frame) {
+    bytes_ += frame;
+    end_frame(sequence, key);
+}
+
+inline void block_builder::end_frame(offset_t sequence, std::string_view key) {
     frame_block::entry entry;
-    entry.sequence = event.offset;
+    entry.sequence = sequence;
     entry.end = static_cast<std::uint32_t>(bytes_.size());
     entry.key_begin = static_cast<std::uint32_t>(keys_.size());
-    entry.key_bytes = static_cast<std::uint16_t>(event.key.size());
-    if (!event.key.empty()) keys_ += event.key;
+    entry.key_bytes = static_cast<std::uint16_t>(key.size());
+    if (!key.empty()) keys_ += key;
     entries_.push_back(entry);
 }
 

@@ -96,6 +96,9 @@ public:
     /// Frames [from, to) as one piece.
     [[nodiscard]] std::string_view bytes(std::size_t from, std::size_t to) const noexcept;
 
+    /// A new block with the frames [from, to).
+    [[nodiscard]] std::shared_ptr<const frame_block> copy(std::size_t from, std::size_t to) const;
+
     [[nodiscard]] std::size_t memory() const noexcept { return memory_; }
 
     [[nodiscard]] std::string_view stream() const noexcept { return stream_; }
@@ -155,6 +158,8 @@ public:
     void set_latest_through(offset_t through) noexcept { latest_through_ = through; }
 
     void add(const store::event_view& event);
+    /// Adds a frame that is already encoded.
+    void add(offset_t sequence, std::string_view key, std::string_view frame);
     /// The same bytes, elsewhere. `members`: more for the ReplicationFrame, each behind a comma.
     void encode(std::string& out, const store::event_view& stored, std::string_view members);
 
@@ -171,6 +176,7 @@ public:
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:
+    void end_frame(offset_t sequence, std::string_view key);
     [[nodiscard]] std::size_t estimated_bytes(const store::event_view& event) const noexcept;
     void append_id(std::string& out, offset_t sequence) const;
     void append_cloud_frame(std::string& out, const store::event_view& stored) const;

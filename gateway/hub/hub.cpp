@@ -20,6 +20,7 @@ void hub::notify_feeds() noexcept {
 void hub::expire_caches(std::chrono::steady_clock::time_point now) noexcept {
     // An event stays cached for one to two intervals; see docs/operations/retention.md.
     constexpr std::chrono::seconds interval{4};
+    allowance.expire(now);
     reads.expire_read_ahead();
     if (feeds_ != nullptr) feeds_->expire_read_ahead(now);
     if (now < next_expiry_) return;

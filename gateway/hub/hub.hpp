@@ -68,8 +68,9 @@ public:
     frame_cache tail_cache{limits_.tail_bytes_max, &probes_.tail_bytes};
     frame_cache feed_cache{limits_.feed_bytes_max()};
     row_numbers rows{limits_.row_bytes_max};
+    page_allowance allowance{limits_};
     read_queue queue;
-    shared_reads reads{queue, limits_};
+    shared_reads reads{queue, allowance, limits_};
     tail_registry tails;
     tail_follower follower{*this};
     stale_streams stale;

@@ -4,6 +4,7 @@
 #include "hub/mirrored_streams.hpp"
 
 #include <chrono>
+#include <compare>
 #include <cstddef>
 
 namespace streamld {
@@ -14,10 +15,17 @@ inline constexpr std::size_t scanned_events_max = 100'000;
 
 class memory_budget;
 
-/// See batch_size.
-[[nodiscard]] constexpr std::size_t halved(std::size_t size, unsigned times) noexcept {
-    return ((size - 1) >> times) + 1;
-}
+/// How much of a page a subscriber wants to read.
+struct read_scale {
+    unsigned halvings = 0;   // The read then fits into one batch; see batch_size.
+    bool may_buffer = false; // A whole page is better, if the page_allowance has room for it.
+
+    [[nodiscard]] constexpr std::size_t of(std::size_t whole) const noexcept {
+        return ((whole - 1) >> halvings) + 1;
+    }
+
+    friend auto operator<=>(const read_scale&, const read_scale&) = default;
+};
 
 struct replica_limits {
     bool is_enabled = false;               // --read-only
@@ -28,13 +36,14 @@ struct replica_limits {
 struct hub_limits {
     std::size_t tail_bytes_max = std::size_t{16} << 20; // All tails of this shard together.
     std::size_t page_events_max = 512;                  // One catch-up read,
-    std::size_t page_bytes_max = 128 * 1024;            // and its size; also one batch to a sink.
+    std::size_t page_bytes_max = 128 * 1024;            // and its size.
     std::chrono::milliseconds read_timeout{10'000};
     // Subscriptions outlast a store that is away for this long.
     std::chrono::milliseconds outage_patience{60'000};
-    std::size_t reads_max = 64;        // Reads under way; more wait their turn.
-    std::size_t backlog_pages_max = 8; // See pattern/payload_demand.
-    long readers_ahead_max = 4;        // See reads/read_ahead.
+    std::size_t reads_max = 64;                            // Reads under way; more wait their turn.
+    std::size_t backlog_pages_max = 8;                     // See pattern/payload_demand.
+    long readers_ahead_max = 4;                            // See reads/read_ahead.
+    std::size_t buffered_bytes_max = std::size_t{4} << 20; // See reads/page_allowance.
     // The keys that all filters together remember for removals.
     std::size_t row_bytes_max = std::size_t{8} << 20;
     std::size_t summary_bytes_max = std::size_t{32} << 20; // For buckets; all shards share it.

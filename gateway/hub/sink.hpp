@@ -26,10 +26,10 @@ class stream_subscription;
 struct sink_output {
     bool is_streamed = false; // In a connection, until the client has read them.
     bool is_copy = false;     // The connection does not share their bytes with other readers.
-    // In a page, which has these bytes and takes this many more events.
+    // In a page, which has these bytes.
     memory_charge* page = nullptr;
     std::size_t bytes = 0;
-    std::size_t events_left = std::numeric_limits<std::size_t>::max();
+    std::size_t events_left = std::numeric_limits<std::size_t>::max(); // That it can still take.
 };
 
 /// The default flow control suits a sink that collects events in memory.

@@ -112,15 +112,23 @@ boost::asio::awaitable<void> subscription::wait_for_memory() {
     stop(is_poll ? ending::finished : hub_.is_draining() ? ending::shutdown : ending::store_failed);
 }
 
-unsigned subscription::begin_batch(bool is_shared) noexcept {
-    if (is_shared || round_ || !sink_.output().is_streamed) return 0;
-    return batch_.next(hub_.shard_turn().now());
+read_scale subscription::next_scale(bool is_shared, bool may_buffer) const noexcept {
+    const sink_output output = sink_.output();
+    if (is_shared || round_ || !output.is_streamed) return {};
+    const read_scale small{batch_.halvings()};
+    const bool needs_more = output.events_left > small.of(hub_.limits().page_events_max);
+    return {small.halvings, may_buffer && needs_more && small.halvings > 0};
+}
+
+std::size_t subscription::begin_batch() noexcept {
+    batch_.begin(hub_.shard_turn().now());
+    return batch_.bytes_max();
 }
 
 /// Without the flush, a stalled subscriber would read a second batch before it notices the stall.
 void subscription::end_batch(std::size_t bytes, std::size_t readers) {
     constexpr std::size_t unflushed_bytes_max = 4096;
-    batch_.note_sent(bytes, readers, hub_.shard_turn().now());
+    batch_.note_sent(bytes, hub_.shard_turn().now());
     if (bytes / readers > unflushed_bytes_max && sink_.is_ready()) sink_.flush();
 }
 

@@ -110,11 +110,20 @@ protected:
     void send_signal(signal_kind kind);
     void recheck_staleness() noexcept;
 
-    /// Call this before a read of the store, and end_batch() after its result was sent. Returns how
-    /// often to halve the page. Pages stay whole if many readers probably share them, as they do
-    /// the rows of a table or a conflated round.
-    [[nodiscard]] unsigned begin_batch(bool is_shared) noexcept;
+    /// Call this before each batch of history, and end_batch() after it was sent. Returns the
+    /// largest size of that batch.
+    [[nodiscard]] std::size_t begin_batch() noexcept;
     void end_batch(std::size_t bytes, std::size_t readers);
+
+    /// Call this before a read of the store, and note_page() with its result. Pages stay whole if
+    /// many readers probably share them, as they do the rows of a table or a conflated round.
+    [[nodiscard]] read_scale next_scale(bool is_shared, bool may_buffer) const noexcept;
+
+    template <class Page>
+    void note_page(const Page& page, read_scale wanted) noexcept {
+        const std::size_t bytes = page.block ? page.block->memory() / page.readers : 0;
+        batch_.note_page(page.is_read_ahead ? bytes : bytes << wanted.halvings);
+    }
 
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;
@@ -147,7 +156,7 @@ private:
     std::optional<std::int64_t> repair_end_;
     const delivery_gate* gate_ = nullptr;
     outage outage_;
-    batch_size batch_;
+    batch_size batch_{hub_.limits().page_bytes_max / 4};
 };
 
 } // namespace streamld

@@ -151,6 +151,16 @@ std::string_view feed_block::bytes(std::size_t from, std::size_t to) const noexc
     return std::string_view{bytes_}.substr(begin, items_[to - 1].end - begin);
 }
 
+feed_block_ptr feed_block::copy(std::size_t from, std::size_t to) const {
+    const auto part = std::make_shared<feed_block>();
+    part->bytes_ = bytes(from, to);
+    const auto items = std::span(items_).subspan(from, to - from);
+    part->items_.assign(items.begin(), items.end());
+    for (feed_item& item : part->items_)
+        item.end -= items.back().end - part->bytes_.size();
+    return part;
+}
+
 std::size_t feed_block::memory() const noexcept {
     std::size_t sum = cached_object_bytes<feed_block>() + heap_bytes(bytes_) + heap_bytes(items_);
     for (const feed_item& item : items_)

@@ -63,6 +63,9 @@ public:
     [[nodiscard]] std::string_view bytes(std::size_t from, std::size_t to) const noexcept;
     [[nodiscard]] std::size_t memory() const noexcept;
 
+    /// A new block with the items [from, to).
+    [[nodiscard]] std::shared_ptr<const feed_block> copy(std::size_t from, std::size_t to) const;
+
 private:
     void add_event(
         const feed_key& feed,

@@ -78,7 +78,6 @@ struct slice_request {
     const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
     std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
     bool prefetches = false;     // Only for a reader that wants whole entries near the head.
-    unsigned halvings = 0;       // See batch_size.
     std::size_t event_bytes = 0; // The expected mean, or 0.
 };
 

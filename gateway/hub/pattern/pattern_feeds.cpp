@@ -60,10 +60,12 @@ public:
             head,
             coverage,
             ++readers,
-            is_shared};
+            is_shared,
+            is_read_ahead};
     }
 
     bool is_shared = false;
+    bool is_read_ahead = false;
 
 private:
     journal_position from_;
@@ -271,7 +273,7 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
     std::int64_t through,
     name_set_ptr granted,
     bool is_in_step,
-    unsigned halvings
+    read_scale scale
 ) {
     // For a crowd, one wider read is cheaper than a read for each key, or a conflation round for
     // each grant.
@@ -283,29 +285,29 @@ boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
     if (is_in_step && !granted && groups_.at(pattern).size() > separate_reads_max)
         wanted.key.clear();
     wanted.through = through;
-    wanted.halvings = halvings;
     wanted.event_bytes = feed->event_bytes;
-    const slice_key key{
-        pattern, wanted.key, position_text(wanted.from), through, wanted.granted, halvings};
+    const slice_key key{pattern, wanted.key, position_text(wanted.from), through, wanted.granted};
     // A running read would not do. The caller may have passed entries that were trimmed since it
     // began, and only a later read has the signal for them.
-    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted), key));
+    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted), key, scale));
     const slice_ptr slice = co_await std::move(reading);
     co_return slice->page_for(feed);
 }
 
 boost::asio::awaitable<pattern_feeds::slice_ptr>
-pattern_feeds::read_page(feed_ptr feed, slice_request wanted, slice_key key) {
+pattern_feeds::read_page(feed_ptr feed, slice_request wanted, slice_key key, read_scale scale) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
     hub_limits remaining = hub_.queue.limits_for(engine);
+    const auto room = hub_.allowance.reserve(scale);
     for (std::size_t* const size : {&remaining.page_events_max, &remaining.page_bytes_max})
-        *size = halved(*size, wanted.halvings);
+        if (!room) *size = scale.of(*size);
     auto reading = feed->timer
                        ? read_conflated_slice(*engine, hub_.reads.latest(), remaining, wanted)
                        : read_slice(*engine, remaining, wanted);
     journal_slice slice = co_await std::move(reading);
     auto shared = std::make_shared<shared_slice>(wanted.from, std::move(slice), hub_.limits());
     shared->is_shared = slices_.waiters(key) > 1;
+    shared->is_read_ahead = room != nullptr;
     co_return shared;
 }
 

@@ -24,6 +24,12 @@ struct feed_page {
     std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
     std::size_t readers = 1;                               // That have received this block so far.
     bool is_shared = false;                                // Another reader has joined the read.
+    bool is_read_ahead = false; // It is whole, although its readers asked for less.
+
+    void end_at_last_item() {
+        scanned = block->last();
+        reaches_head = false;
+    }
 };
 
 /// Its readers own it.
@@ -92,7 +98,7 @@ public:
         std::int64_t through,
         name_set_ptr granted,
         bool is_in_step,
-        unsigned halvings = 0
+        read_scale scale = {}
     );
 
     /// The same for a fast reader that shares no reads.
@@ -127,15 +133,9 @@ private:
     friend class journal_watch;
     class shared_slice;
     using slice_ptr = std::shared_ptr<shared_slice>;
-    // The pattern, key, position, last entry, grant and size. Only a conflated read has a last
-    // entry.
-    using slice_key = std::tuple<
-        name_pattern,
-        std::string,
-        std::string,
-        std::int64_t,
-        std::vector<std::string>,
-        unsigned>;
+    // The pattern, key, position, last entry and grant. Only a conflated read has a last entry.
+    using slice_key =
+        std::tuple<name_pattern, std::string, std::string, std::int64_t, std::vector<std::string>>;
     using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
 
     [[nodiscard]] feed_ptr attach(const feed_key& key);
@@ -151,7 +151,8 @@ private:
     static void publish_unread(pattern_feed& feed);
     void publish_block(pattern_feed& feed);
     boost::asio::awaitable<journal_position> await_round(feed_ptr feed);
-    boost::asio::awaitable<slice_ptr> read_page(feed_ptr feed, slice_request wanted, slice_key key);
+    boost::asio::awaitable<slice_ptr>
+    read_page(feed_ptr feed, slice_request wanted, slice_key key, read_scale scale);
 
     hub& hub_;
     journal_follower& follower_;

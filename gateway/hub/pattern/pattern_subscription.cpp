@@ -50,6 +50,7 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     leave_feed();
     granted_ = std::move(granted);
     slices_.reset();
+    buffer_.clear();
     may_have_late_gaps_ |= !std::exchange(awaited_gaps_, {}).empty();
     join_feed();
     recheck_staleness();
@@ -118,19 +119,22 @@ void pattern_subscription::send_cached() {
     if (send_items(block, granted_ ? last_match_ : block->last(), true)) skip_to(block->last());
 }
 
+/// True if other readers probably ask for the same page at the same time.
+bool pattern_subscription::is_in_step() const noexcept {
+    return is_caught_up() && (round_ || needs_unread());
+}
+
 /// A scan never waits for its client. A connection must first show that it keeps up.
-boost::asio::awaitable<feed_page> pattern_subscription::read_page(slice_read_ahead::cursor& slices
-) {
+boost::asio::awaitable<feed_page>
+pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale scale) {
     pattern_feeds& feeds = *feed_->owner;
     if (position_.place.table_stream) return feeds.load_table(feed_, position_, granted_);
-    const bool is_in_step = is_caught_up() && (round_ || needs_unread());
-    const unsigned halvings = begin_batch(is_in_step);
-    const bool is_fast = may_read_ahead_ && halvings == 0 && sink_.output().is_streamed;
+    const bool is_fast = may_read_ahead_ && scale.halvings == 0 && sink_.output().is_streamed;
     if (!round_ && (is_fast || feed_->key.format.how == framing::scanned))
         return feeds.read_ahead(feed_, position_, last_needed_, granted_, slices);
     slices.reset();
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
-    return feeds.catch_up(feed_, position_, through, granted_, is_in_step, halvings);
+    return feeds.catch_up(feed_, position_, through, granted_, is_in_step(), scale);
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
@@ -138,31 +142,47 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     slice_read_ahead::cursor slices = std::exchange(slices_, nullptr);
     if (may_have_late_gaps_ && position_.place >= head_) co_return co_await check_late_gaps();
     may_join_feed_ = false;
+    const std::size_t batch_bytes_max = begin_batch();
+    if (const auto batch = buffer_.next_batch(position_.place, batch_bytes_max)) {
+        send_page(*batch);
+        co_return std::nullopt;
+    }
     const name_set_ptr granted = granted_;
     const auto slow_at = std::chrono::steady_clock::now() + hub_.limits().read_timeout / 32;
-    const feed_page page = co_await read_page(slices);
+    const bool is_shared = position_.place.table_stream || is_in_step();
+    const read_scale scale = next_scale(is_shared, !buffer_.has_expired());
+    const feed_page page = co_await read_page(slices, scale);
     // If one page is slow, a long slice could time out.
     const bool is_slow = !slices && std::chrono::steady_clock::now() > slow_at;
     may_read_ahead_ = !is_slow && !page.is_shared && page.scanned < head_;
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
+    note_page(page, scale);
+    // A reader that wants whole pages, such as a scan, can have joined the read of a subscriber.
+    const bool is_sent = send_page(
+        scale.halvings > 0 ? buffer_.first_batch(page, batch_bytes_max, hub_.allowance) : page
+    );
+    if (is_sent && may_read_ahead_) slices_ = std::move(slices);
+    co_return std::nullopt;
+}
+
+/// Returns false if the sink or the memory budget did not take all of the page.
+bool pattern_subscription::send_page(const feed_page& page) {
     // On Postgres, a deletion or trim hides entries before its own entry has a position. A range
     // would end without that signal, so it always checks.
     may_have_late_gaps_ =
         position_.place < head_ && (has_fixed_end(kind_) || page.gaps_through > page.scanned.entry);
     if (page.coverage) sink_.read_journal(*page.coverage);
-    if (send_items(
-            page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max}, false
-        )) {
-        skip_to(page.scanned);
-        if (may_read_ahead_) slices_ = std::move(slices);
-        may_join_feed_ = page.reaches_head && is_caught_up();
-        if (!page.coverage) end_batch(page.block->memory(), page.readers);
-    }
-    co_return std::nullopt;
+    const journal_place end = has_fixed_end(kind_) ? head_ : journal_place{store::offset_max};
+    if (!send_items(page.block, end, false)) return false;
+    skip_to(page.scanned);
+    may_join_feed_ = page.reaches_head && is_caught_up();
+    if (!page.coverage) end_batch(page.block->memory(), page.readers);
+    return true;
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_late_gaps() {
+    buffer_.clear(); // Later pages must not be older than this check.
     const name_set_ptr granted = granted_;
     if (has_fixed_end(kind_) && hub_.limits().replica.is_enabled)
         co_await await_loss_signals(hub_, feed_->key.pattern.prefix);

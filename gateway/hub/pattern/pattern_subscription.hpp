@@ -2,6 +2,7 @@
 // Supplies the items of all streams of a pattern to the delivery loop (subscription.hpp). Its cache
 // is the pattern's feed, and its cursor is one position in the journal. Single thread.
 
+#include "hub/page_buffer.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
 
@@ -66,7 +67,9 @@ private:
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
     boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
-    boost::asio::awaitable<feed_page> read_page(slice_read_ahead::cursor& slices);
+    boost::asio::awaitable<feed_page> read_page(slice_read_ahead::cursor& slices, read_scale scale);
+    bool send_page(const feed_page& page);
+    [[nodiscard]] bool is_in_step() const noexcept;
     void join_feed();
     void leave_feed();
     [[nodiscard]] std::vector<std::string> cached_streams() const;
@@ -94,6 +97,7 @@ private:
     bool may_read_ahead_ = false;
     std::int64_t last_needed_ = head_.entry; // Reading ahead ends at this entry.
     slice_read_ahead::cursor slices_;
+    page_buffer<feed_page> buffer_;
 };
 
 } // namespace streamld

@@ -31,12 +31,12 @@ history_page take_page(history_page& unread, const store::read_request& request)
     return page;
 }
 
+} // namespace
+
 history_page whole_page(store::event_page read) {
     const auto source = std::make_shared<const store::event_page>(std::move(read));
     return {source, source->events, source->scanned};
 }
-
-} // namespace
 
 struct read_ahead::fetch {
     fetch(turn& owner, std::shared_ptr<void> counted) : done(owner), permit(std::move(counted)) {}

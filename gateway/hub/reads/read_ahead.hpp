@@ -19,6 +19,8 @@ struct history_page {
     store::offset_t scanned = 0;
 };
 
+[[nodiscard]] history_page whole_page(store::event_page read);
+
 class read_ahead {
 public:
     read_ahead(read_queue& queue, long readers_max) noexcept

@@ -9,12 +9,15 @@ namespace {
 store::read_request store_request(const page_request& wanted, read_size size) {
     store::read_request request{
         wanted.stream, wanted.after, wanted.through, size.events_max, size.bytes_max, wanted.key};
-    // Without envelopes, the limit of bytes is enough.
-    if (wanted.format.content != frame_content::payload)
-        request.events_max = halved(request.events_max, wanted.halvings);
-    request.bytes_max = halved(request.bytes_max, wanted.halvings);
     request.includes_kept = wanted.includes_kept;
     return request;
+}
+
+read_size scaled_size(const page_request& wanted, read_size size) noexcept {
+    // Without envelopes, the limit of bytes is enough.
+    if (wanted.format.content != frame_content::payload)
+        size.events_max = wanted.scale.of(size.events_max);
+    return {size.events_max, wanted.scale.of(size.bytes_max)};
 }
 
 } // namespace
@@ -24,27 +27,36 @@ boost::asio::awaitable<store::stream_bounds> shared_reads::bounds(const std::str
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::page(const page_request& wanted) {
-    const bool is_log = wanted.mode == read_mode::all && !wanted.includes_kept;
-    return pages_.join_running(
-        wanted, is_log ? sequential_page(wanted) : fresh_page(wanted, full_page_)
-    );
+    return pages_.join_running(wanted, read_page(wanted));
 }
 
-boost::asio::awaitable<page_ptr> shared_reads::sequential_page(page_request wanted) {
-    store::read_request request = store_request(wanted, full_page_);
-    const history_page read = co_await ahead_.read(std::move(request));
-    co_return encode(wanted, read.source->bounds, read.events, read.scanned);
+boost::asio::awaitable<page_ptr> shared_reads::read_page(page_request wanted) {
+    const auto room = allowance_.reserve(wanted.scale);
+    const read_size size = room ? full_page_ : scaled_size(wanted, full_page_);
+    history_page read;
+    if (wanted.mode == read_mode::all && !wanted.includes_kept) {
+        store::read_request request = store_request(wanted, size);
+        read = co_await ahead_.read(std::move(request));
+    } else {
+        store::event_page events = co_await read_events(wanted, size);
+        read = whole_page(std::move(events));
+    }
+    const auto page = encode(wanted, read.source->bounds, read.events, read.scanned);
+    page->is_read_ahead = room != nullptr;
+    co_return page;
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted, read_size size) {
-    store::read_request request = store_request(wanted, size);
-    const auto keys = wanted.format.view ? wanted.format.view->keys : std::vector<std::string>();
-    auto reading =
-        wanted.mode == read_mode::all
-            ? queue_.read(std::move(request), read_lane::history)
-            : latest_.read(std::move(request), wanted.mode == read_mode::conflated, keys);
-    const store::event_page read = co_await std::move(reading);
+    const store::event_page read = co_await read_events(wanted, size);
     co_return encode(wanted, read);
+}
+
+boost::asio::awaitable<store::event_page>
+shared_reads::read_events(const page_request& wanted, read_size size) {
+    store::read_request request = store_request(wanted, size);
+    if (wanted.mode == read_mode::all) return queue_.read(std::move(request), read_lane::history);
+    const auto keys = wanted.format.view ? wanted.format.view->keys : std::vector<std::string>();
+    return latest_.read(std::move(request), wanted.mode == read_mode::conflated, keys);
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::live_page(page_request wanted) {
@@ -57,7 +69,7 @@ page_ptr shared_reads::encode(const page_request& wanted, const store::event_pag
     return encode(wanted, read.bounds, read.events, read.scanned);
 }
 
-page_ptr shared_reads::encode(
+std::shared_ptr<frame_page> shared_reads::encode(
     const page_request& wanted,
     const store::stream_bounds& bounds,
     std::span<const store::event_view> events,

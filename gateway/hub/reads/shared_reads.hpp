@@ -3,6 +3,7 @@
 // functions throw store::error. The hub owns it. Single thread.
 
 #include "hub/reads/latest_reads.hpp"
+#include "hub/reads/page_allowance.hpp"
 #include "hub/reads/read_ahead.hpp"
 #include "hub/reads/single_flight.hpp"
 #include "hub/stream/tail_format.hpp"
@@ -21,7 +22,7 @@ struct page_request {
     std::string key; // Empty: every event.
     read_mode mode = read_mode::all;
     bool includes_kept = false;
-    unsigned halvings = 0; // See batch_size.
+    read_scale scale = {};
 
     friend auto operator<=>(const page_request&, const page_request&) = default;
 };
@@ -38,13 +39,17 @@ struct frame_page {
     block_ptr block;             // Null where the page holds no event.
     std::size_t events_read = 0; // Includes those that a view has omitted.
     std::size_t readers = 1;     // That have shared the read.
+    bool is_read_ahead = false;  // It is whole, although its readers asked for less.
+
+    void end_at_last_item() noexcept { scanned = block->last(); }
 };
 
 using page_ptr = std::shared_ptr<const frame_page>;
 
 class shared_reads {
 public:
-    shared_reads(read_queue& queue, const hub_limits& limits) : queue_(queue), limits_(limits) {}
+    shared_reads(read_queue& queue, page_allowance& allowance, const hub_limits& limits)
+        : queue_(queue), allowance_(allowance), limits_(limits) {}
 
     /// The read begins after the call. Older bounds could make a valid cursor appear to be ahead.
     boost::asio::awaitable<store::stream_bounds> bounds(const std::string& stream);
@@ -69,9 +74,11 @@ public:
     [[nodiscard]] latest_reads& latest() noexcept { return latest_; }
 
 private:
-    boost::asio::awaitable<page_ptr> sequential_page(page_request wanted);
+    boost::asio::awaitable<page_ptr> read_page(page_request wanted);
+    boost::asio::awaitable<store::event_page>
+    read_events(const page_request& wanted, read_size size);
     [[nodiscard]] page_ptr encode(const page_request& wanted, const store::event_page& read) const;
-    [[nodiscard]] page_ptr encode(
+    [[nodiscard]] std::shared_ptr<frame_page> encode(
         const page_request& wanted,
         const store::stream_bounds& bounds,
         std::span<const store::event_view> events,
@@ -79,6 +86,7 @@ private:
     ) const;
 
     read_queue& queue_;
+    page_allowance& allowance_;
     const hub_limits& limits_;
     const read_size full_page_{limits_.page_events_max, limits_.page_bytes_max};
     latest_reads latest_{queue_, limits_};

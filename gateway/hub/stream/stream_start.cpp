@@ -113,6 +113,21 @@ boost::asio::awaitable<void> locate_start(hub& owner, opening& found, const open
     if (found.latest_through > found.through) found.latest_through = found.through;
 }
 
+/// Many reads can arrive at once, and a page counts in the budget only after it has arrived. A
+/// large read therefore reserves its bytes first, and `size` shrinks to half of what is spare.
+memory_charge reserve_read(const hub_limits& limits, read_size& size) {
+    memory_charge room(limits.memory);
+    if (limits.memory == nullptr) return room;
+    const std::size_t capacity = limits.memory->capacity;
+    const std::size_t spare = limits.memory->spare_bytes();
+    const std::size_t small = std::max(limits.page_bytes_max, capacity / 256);
+    // Pages leave some of the spare bytes to those who read ahead.
+    const std::size_t large = spare > capacity / 16 ? spare / 2 : 0;
+    size.bytes_max = std::min(size.bytes_max, std::max(small, large));
+    if (size.bytes_max > small) room.set(memory_use::response, size.bytes_max);
+    return room;
+}
+
 /// The first read also returns the bounds, so most pages cost one call to the store.
 boost::asio::awaitable<void>
 read_first_page(hub& owner, opening& found, const open_request& request) {
@@ -122,12 +137,8 @@ read_first_page(hub& owner, opening& found, const open_request& request) {
     const bool starts_at_horizon =
         request.start.kind == start_kind::oldest && !cursor_at(found).reads_table();
     read_size size = request.page_size;
-    // Many reads can arrive at once, and each counts in the budget only after it has arrived.
-    if (const memory_budget* const budget = owner.limits().memory)
-        size.bytes_max = std::min(
-            size.bytes_max, std::max(owner.limits().page_bytes_max, budget->capacity / 256)
-        );
     if (request.format.view) size = {owner.limits().page_events_max, owner.limits().page_bytes_max};
+    const memory_charge room = reserve_read(owner.limits(), size);
     // If a trim overtakes a table's first page, another attempt keeps a small table on one page.
     for (int attempt = 0; attempt < table_attempts_max; ++attempt) {
         if (request.start.kind != start_kind::after && !starts_at_horizon)

@@ -44,6 +44,8 @@ next_item stream_subscription::find_next() const noexcept {
 
     const tail_view tail = tail_->view();
     if (!tail.is_placed || cursor_.is_among_latest()) return next_item::stored;
+    // The tail may have cached the buffered page, but would send it in one batch.
+    if (!buffer_.is_empty()) return next_item::stored;
     // A filtered tail does not repeat a removal. Compaction may have hidden the first one from a
     // table reader, which therefore reads the store until its table is complete.
     if (position() < cursor_.complete_at() && (tail_->format().view || position() >= tail.last))
@@ -83,6 +85,12 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
         stop(ending::store_failed);
         co_return std::nullopt;
     }
+    const std::size_t batch_bytes_max = begin_batch();
+    if (!tail_->is_valid()) buffer_.clear();
+    if (const auto batch = buffer_.next_batch(position(), batch_bytes_max)) {
+        send_page(*batch);
+        co_return std::nullopt;
+    }
     // A reader that started before its stream existed has the epoch of the frames that it passed.
     if (epoch_.empty() && position() != start_) epoch_ = tail_->bounds.epoch;
     // A new tail may have another epoch, so the reader joins it only if the page shows no gap.
@@ -92,7 +100,8 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     const offset_t round_end = round_ ? round_->end() : 0;
     page_request wanted = next_page(tail, cursor_, key_, round_end);
     wanted.through = std::min(wanted.through, page_end_);
-    wanted.halvings = begin_batch(cursor_.is_among_latest());
+    const read_scale scale = next_scale(cursor_.is_among_latest(), !buffer_.has_expired());
+    wanted.scale = scale;
     const page_ptr page = co_await hub_.follower.catch_up(tail, std::move(wanted));
 
     const store::verdict gap = store::judge_read(reader(), page->bounds).gap;
@@ -114,7 +123,8 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     if (epoch_.empty()) epoch_ = page->bounds.epoch;
     // A reader that has received nothing yet survives a restore, which can lower the head.
     if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
-    send_page(*page);
+    note_page(*page, scale);
+    send_page(buffer_.first_batch(*page, batch_bytes_max, hub_.allowance));
     co_return std::nullopt;
 }
 

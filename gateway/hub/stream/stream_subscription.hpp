@@ -2,6 +2,7 @@
 // Supplies the events of one stream to the delivery loop (subscription.hpp). Its cache is the
 // stream's tail, and its cursor is a sequence number. Single thread.
 
+#include "hub/page_buffer.hpp"
 #include "hub/stream/stream_start.hpp"
 #include "hub/subscription.hpp"
 
@@ -66,6 +67,7 @@ private:
 
     tail_ptr tail_;
     cursor cursor_;
+    page_buffer<frame_page> buffer_;
     std::string key_;   // If it is not empty, only the events with this key match.
     std::string epoch_; // Empty until the stream exists.
     offset_t start_;

@@ -33,6 +33,11 @@ public:
     std::size_t largest_batch = 0;
     bool is_slow = false; // Takes one batch, then waits for resume().
     bool has_left = false;
+    bool is_streamed = false;
+
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.is_streamed = is_streamed};
+    }
 
     void watch(wakeup& waiting) override { waiting_ = &waiting; }
 
