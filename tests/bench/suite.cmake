@@ -24,5 +24,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND is_grouped AND STREAMLD_UNITY_SIZE EQUAL 1000
    AND NOT (STREAMLD_SANITIZE OR STREAMLD_STATIC OR STREAMLD_SYSTEM_SQLITE OR STREAMLD_EDITED_SOURCES MATCHES "(^|;)(gateway|store)/")
 )
-  streamld_node_tests(bench TARGETS lockstep ENVIRONMENT "LOCKSTEP_LIBRARY=$<TARGET_FILE:lockstep>")
+  streamld_node_test(bench/instructions.test.mjs TARGETS lockstep ENVIRONMENT "LOCKSTEP_LIBRARY=$<TARGET_FILE:lockstep>")
 endif()
+
+streamld_node_test(bench/costs.test.mjs)
