@@ -43,9 +43,10 @@ public:
         sent_bytes_ = clamped(sent_bytes_ + bytes);
     }
 
-    /// Starts small again. Returns false if the batches are already small.
+    /// Starts small again. Returns false if the batches are already small, or if none has been sent
+    /// since the last call.
     bool shrink() noexcept {
-        const bool was_larger = halvings() < halvings_max;
+        const bool was_larger = sent_at_ != clock::time_point() && halvings() < halvings_max;
         *this = batch_size(bytes_min_);
         return was_larger;
     }

@@ -36,4 +36,14 @@ BOOST_AUTO_TEST_CASE(a_page_is_halved_only_until_it_fits) {
     BOOST_TEST(size.halvings() == 3U);
 }
 
+BOOST_AUTO_TEST_CASE(a_batch_that_was_never_sent_is_no_reason_to_retry_with_a_smaller_one) {
+    batch_size size(32'768);
+    size.note_page(10'000);
+    size.note_sent(10'000, batch_size::clock::now());
+
+    BOOST_TEST(size.shrink());
+    size.note_page(10'000);
+    BOOST_TEST(!size.shrink());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
