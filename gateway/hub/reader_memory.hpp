@@ -35,11 +35,12 @@ public:
         return hold_page(page.bytes + block->bytes(from, to).size()) ? block : nullptr;
     }
 
-    /// A streamed block that is smaller than a connection is not worth counting. It must not be
-    /// empty.
+    /// A streamed block that is smaller than a connection (4 KiB) is not worth counting. It must
+    /// not be empty.
     template <class Block>
     [[nodiscard]] bool counts(const Block& block) const noexcept {
-        return page_ != nullptr || block.bytes(0, block.size()).size() > 4096;
+        return page_ != nullptr ||
+               block.bytes(0, block.size()).size() > hub_.limits().page_bytes_max / 32;
     }
 
     /// Counts only what the sink has really taken.

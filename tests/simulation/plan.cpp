@@ -30,6 +30,9 @@ constexpr verb_row verb_rows[] = {
     {verb::rest, "rest", 5, true},
     {verb::drain, "drain", 1},
     {verb::restart, "restart", 15, true},
+    {verb::exhaust_memory, "exhaust_memory", 4},
+    {verb::free_memory, "free_memory", 10, true},
+    {verb::expire_caches, "expire_caches", 10},
     {verb::publish, "publish", 40},
     {verb::commit, "commit", 30, true},
     {verb::fail_commit, "fail_commit", 3},
@@ -93,7 +96,7 @@ plan draw_plan(std::uint32_t seed, std::size_t steps) {
     // The standard fixes this generator's numbers, but not those of its distributions.
     std::mt19937 random(seed);
     plan drawn;
-    drawn.limits = random() % how_end;
+    drawn.limits = static_cast<std::uint32_t>(random());
     std::vector<verb> urn;
     while (drawn.steps.size() < steps) {
         if (drawn.steps.size() % steps_a_phase == 0) urn = fill_urn(random);

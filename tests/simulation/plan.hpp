@@ -18,6 +18,9 @@ enum class verb {
     rest,
     drain,
     restart,
+    exhaust_memory,
+    free_memory,
+    expire_caches,
     // The calls of the store.
     publish,
     commit,
@@ -80,7 +83,7 @@ struct plan_step {
 };
 
 struct plan {
-    std::uint32_t limits = 0; // Choices: the number of shards, the sizes of tails and pages.
+    std::uint32_t limits = 0; // Choices: the number of shards, the sizes, and the memory rules.
     std::vector<plan_step> steps;
 };
 

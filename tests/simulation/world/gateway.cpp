@@ -29,18 +29,28 @@ hub_limits choose_limits(choices& how) {
     return limits;
 }
 
+void choose_memory_rules(choices& how, hub_limits& limits, shard_links& links) {
+    how.below(33); // Most plans in findings/ have limits below 100,000, which choose none of these.
+    links.has_streamed_sinks = how.below(3) > 0;
+    if (how.is_one_in(2)) limits.memory = &links.budget;
+    // The first batches then have one or two events, and all of them count in the budget.
+    if (how.is_one_in(2)) limits.page_bytes_max = 2048;
+    if (how.is_one_in(4)) limits.buffered_bytes_max = 8192;
+}
+
 } // namespace
 
 shard::shard(shard_links& links, const hub_limits& limits, std::string called)
-    : name(std::move(called)), engine(links.engine), work(loop.get_executor()),
-      shard_hub(engine, links.all_shards, shard_turn, counters, limits),
+    : name(std::move(called)), engine(links.engine), has_streamed_sinks(links.has_streamed_sinks),
+      work(loop.get_executor()), shard_hub(engine, links.all_shards, shard_turn, counters, limits),
       feeds(shard_hub, links.journal), publishes(engine, counters, links.waiting, store_timeout),
       sessions(shard_turn, log::failed_jobs_of("simulation")) {}
 
 gateway::gateway(trace& seen, store::engine& log, choices limits) : trace_(seen), links_{log} {
     links_.waiting.most = waiting_publishes_max;
     const unsigned count = 1 + limits.below(3);
-    const hub_limits chosen = choose_limits(limits);
+    hub_limits chosen = choose_limits(limits);
+    choose_memory_rules(limits, chosen, links_);
     for (unsigned i = 0; i < count; ++i)
         shards_.push_back(std::make_unique<shard>(links_, chosen, "shard " + std::to_string(i)));
 }
@@ -78,6 +88,19 @@ bool gateway::has_run(shard& one, std::size_t handlers) {
     return true;
 }
 
+/// The budget never refuses its only user, so an upload takes part.
+bool gateway::set_memory_short(bool is_short) {
+    if (is_short == (upload_.bytes() > 0)) return false;
+    upload_.set(memory_use::small_request, is_short ? 1 : 0);
+    const auto all = static_cast<std::int64_t>(links_.budget.capacity);
+    links_.budget.set_free_bytes(is_short ? -all : all);
+    return true;
+}
+
+void gateway::expire_caches(std::size_t which) {
+    shard_at(which).shard_hub.expire_caches(std::chrono::steady_clock::now());
+}
+
 void gateway::begin_drain() {
     links_.is_draining = true;
     for (const auto& one : shards_)
@@ -96,6 +119,8 @@ void gateway::close_hubs() {
 
 void gateway::check_nothing_is_left() const {
     require(links_.waiting.now == 0, "ends: a publish is still counted as waiting", "gateway");
+    const bool is_released = links_.budget.used(memory_use::response) == 0;
+    require(is_released, "ends: batches still count in the memory budget", "gateway");
     for (const auto& one : shards_) {
         std::uint64_t readers = 0;
         for (const counter& opened : one->counters.readers_opened)

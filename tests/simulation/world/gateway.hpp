@@ -2,6 +2,7 @@
 // The real heart of one gateway, put together and shut down as in gateway/server/. Its shards have
 // no threads: a loop runs when it is polled.
 
+#include "base/memory_budget.hpp"
 #include "hub/fanout.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
@@ -22,6 +23,8 @@ struct shard_links {
     journal_follower journal{engine, all_shards};
     waiting_publishes waiting;
     std::atomic<bool> is_draining{false};
+    memory_budget budget{std::size_t{64} << 20U, {}};
+    bool has_streamed_sinks = false; // Only their batches are small, and count in the budget.
 };
 
 struct shard {
@@ -29,6 +32,7 @@ struct shard {
 
     std::string name;
     store::engine& engine;
+    const bool has_streamed_sinks;
     boost::asio::io_context loop{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
     turn shard_turn{loop};
@@ -57,6 +61,10 @@ public:
     bool run_all(std::size_t which);
     bool run_shards();
 
+    /// During a shortage, the budget refuses all history. Returns false if nothing has changed.
+    bool set_memory_short(bool is_short);
+    void expire_caches(std::size_t which);
+
     void begin_drain();
     void cut_off_sessions();
     /// Each hub closes in a session of its own.
@@ -68,6 +76,7 @@ private:
 
     trace& trace_;
     shard_links links_;
+    memory_charge upload_{&links_.budget}; // Held during a shortage.
     std::vector<std::unique_ptr<shard>> shards_;
 };
 

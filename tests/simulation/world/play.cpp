@@ -109,6 +109,12 @@ bool world::take(const plan_step& next) {
         return drain();
     case verb::restart:
         return restart(how.is_one_in(2));
+    case verb::exhaust_memory:
+    case verb::free_memory:
+        return gateway_->set_memory_short(next.what == verb::exhaust_memory);
+    case verb::expire_caches:
+        gateway_->expire_caches(next.who);
+        return true;
     default:
         return take_for_reader(next) || take_for_store(next);
     }
@@ -234,6 +240,7 @@ bool world::settle() {
 /// All trouble ends. No commit and no new reader helps the gateway to find what it has overlooked.
 void world::rest() {
     calls_.set_away(false);
+    gateway_->set_memory_short(false);
     notices_.admit_losses();
     for (const auto& one : readers_)
         one->unstall();

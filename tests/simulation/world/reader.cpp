@@ -4,7 +4,7 @@ namespace streamld::simulation {
 
 bool reader::connect(shard& at, choices how) {
     if (std::exchange(is_connected_, true)) return false;
-    connection_ = {.is_stalled = connection_.is_stalled};
+    connection_ = {.is_stalled = connection_.is_stalled, .is_streamed = at.has_streamed_sinks};
     trace_.note(sight::connected, name_, 0, at.name);
     at.sessions.spawn("reader", run_session(at, how));
     return true;

@@ -12,6 +12,7 @@ namespace streamld::simulation {
 struct connection_state {
     wakeup* waiting = nullptr; // Its subscription's, while it has one.
     bool is_stalled = false;   // It is full behind each batch.
+    bool is_streamed = false;
     bool is_full = false;
     bool is_gone = false;
     bool is_expired = false;
@@ -31,6 +32,10 @@ public:
     void unwatch(wakeup&) noexcept override { state_.waiting = nullptr; }
 
     [[nodiscard]] bool is_ready() const noexcept override { return !state_.is_full; }
+
+    [[nodiscard]] sink_output output() const noexcept override {
+        return {.is_streamed = state_.is_streamed};
+    }
 
     [[nodiscard]] bool is_gone() const noexcept override { return state_.is_gone; }
 
