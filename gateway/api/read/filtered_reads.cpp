@@ -16,8 +16,7 @@ constexpr offset_t scan_step_events = 1024;
 /// Counts events from the newest to the oldest, until a page is full.
 class backward_count {
 public:
-    backward_count(offset_t events, const backward_limits* page) noexcept
-        : left_(events), room_(page != nullptr ? page->bytes_max : SIZE_MAX) {}
+    backward_count(offset_t events, std::size_t bytes) noexcept : left_(events), room_(bytes) {}
 
     /// Returns false if the event does not fit. As in a forward page, the size of the newest event
     /// does not count.
@@ -42,15 +41,15 @@ struct measured_events {
     offset_t fitting = 0;
 };
 
-/// Finds how many of the last `search.count` events fit into a page, without reading them.
+/// Finds how many of the last `search.count` events fit into `bytes_max`, without reading them.
 boost::asio::awaitable<measured_events> measure_last(
-    read_queue& queue, const std::string& stream, search_cursor search, const backward_limits* page
+    read_queue& queue, const std::string& stream, search_cursor search, std::size_t bytes_max
 ) {
     const offset_t after = std::max<offset_t>(search.through - search.count, 0);
     const std::vector<std::uint32_t> sizes = co_await queue.run(
         queue.deadline(), &store::engine::payload_sizes, stream, after, search.through
     );
-    backward_count count(search.count, page);
+    backward_count count(search.count, bytes_max);
     const auto fits = [&count](std::uint32_t size) { return count.add(size); };
     const auto end = std::find_if_not(sizes.rbegin(), sizes.rend(), fits);
     co_return measured_events{std::ssize(sizes), end - sizes.rbegin()};
@@ -66,44 +65,49 @@ public:
     };
 
     backward_scan(read_queue& queue, const std::string& stream, const view_options& view)
-        : queue_(queue), view_(view), request_{
-                                          .stream = stream,
-                                          .events_max = scan_step_events,
-                                          .key = view.only_key()} {}
+        : queue_(queue), view_(view) {
+        request_ = {.stream = stream, .events_max = scan_step_events, .key = view.only_key()};
+    }
 
     /// Sets `matches` to those of one step back from `end`, and returns where that step begins.
-    /// It returns `end` itself if the step was too long, and the next one is then shorter.
     boost::asio::awaitable<offset_t>
     step(offset_t lowest, offset_t end, store::deadline_t deadline) {
-        constexpr offset_t reads_left_max = 8;
-        const offset_t begin = request_.after = std::max(lowest, end - length_);
+        offset_t begin = request_.after = std::max(lowest, end - scan_step_events);
         request_.through = end;
         matches.clear();
-        int reads = 0;
-        for (; request_.after < end; ++reads) {
+        for (bool is_measured = false; request_.after < end;) {
+            if (may_be_large_ && !std::exchange(is_measured, true)) {
+                const search_cursor rest{end - request_.after, end};
+                const measured_events events =
+                    co_await measure_last(queue_, request_.stream, rest, step_bytes_max);
+                may_be_large_ = events.fitting < events.stored;
+                if (may_be_large_) {
+                    begin = request_.after = end - events.fitting;
+                    matches.clear();
+                }
+            }
             // Each read takes its own slot, so that long searches take turns with other reads.
             const auto page = co_await queue_.run(deadline, &store::engine::read, request_);
             if (page.events.empty()) break;
-            const offset_t covered = page.scanned - std::exchange(request_.after, page.scanned);
-            if (end - page.scanned > reads_left_max * covered) {
-                length_ = reads_left_max / 2 * covered;
-                matches.clear();
-                co_return end;
-            }
             for (const store::event_view& event : page.events)
                 if (view_.matches(event)) matches.push_back({event.offset, event.payload.size()});
+            const offset_t covered = page.scanned - std::exchange(request_.after, page.scanned);
+            may_be_large_ |= !is_measured && end - page.scanned > reads_left_max * covered;
         }
-        if (reads <= 2) length_ = std::min(2 * length_, scan_step_events);
         co_return begin;
     }
 
     std::vector<match> matches; // Ascending.
 
 private:
+    // A step is measured if it seems to need more reads than this. A read has 1 MiB.
+    static constexpr offset_t reads_left_max = 8;
+    static constexpr std::size_t step_bytes_max = std::size_t{reads_left_max} << 20U;
+
     read_queue& queue_;
     const view_options& view_;
     store::read_request request_;
-    offset_t length_ = scan_step_events;
+    bool may_be_large_ = false;
 };
 
 } // namespace
@@ -118,8 +122,9 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     read_queue& queue = shard_hub.queue;
     const auto deadline = queue.deadline();
     const bool is_measured = page != nullptr && !view.is_filtered();
+    const std::size_t bytes_max = page != nullptr ? page->bytes_max : SIZE_MAX;
     measured_events events;
-    if (is_measured) events = co_await measure_last(queue, stream, search, page);
+    if (is_measured) events = co_await measure_last(queue, stream, search, bytes_max);
     // If no event is missing, the sizes replace the read of the bounds.
     if (events.stored > 0 && events.stored == std::min(search.count, search.through))
         co_return last_matches{search.through - events.fitting, search.through};
@@ -131,13 +136,13 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     const store::stream_bounds& bounds = current.info.bounds;
     const offset_t end = std::min(search.through, bounds.head);
     if (is_measured && std::exchange(search.through, end) > end)
-        events = co_await measure_last(queue, stream, search, page);
+        events = co_await measure_last(queue, stream, search, bytes_max);
     if (events.fitting < events.stored) co_return last_matches{end - events.fitting, bounds.head};
 
     const auto distance = view.is_filtered() ? offset_t{scanned_events_max} : search.count;
     const offset_t lowest = std::min(end, std::max(bounds.horizon, end - distance));
     last_matches start{view.is_filtered() ? end : lowest, bounds.head};
-    backward_count count(search.count, page);
+    backward_count count(search.count, bytes_max);
     if (count.left() == 0) co_return start;
     for (backward_scan scan(queue, stream, view); start.after > lowest;) {
         if (page != nullptr && page->has_client_left())

@@ -79,7 +79,7 @@ describe("a backward page", () => {
   test("the search for the last matches does not read all of a stream of large events", async () => {
     const page = await read("medium", "last=3&key-prefix=k");
     assertSequences(page.events, 598, 600);
-    assert.ok(page.reads <= 10, `${page.reads} reads, and the whole stream needs 29`);
+    assert.ok(page.reads <= 15, `${page.reads} reads, and the whole stream needs 29`);
   });
 
   test("a trim limits it before its size does, or after that", async () => {
