@@ -15,10 +15,11 @@ class page_buffer {
 public:
     using position = decltype(Page::scanned);
 
-    /// Returns the first batch of `page`, and buffers the rest if it has room. Readers that share
-    /// a page also share its cost, so a crowd gets it whole.
-    [[nodiscard]] Page first_batch(const Page& page, std::size_t bytes_max, page_allowance& room) {
-        if (!page.is_read_ahead || !page.block) return page;
+    /// Returns the first batch of `page`, and buffers the rest. Without room, the rest must be read
+    /// again. Readers that share a page also share its cost, so a crowd gets it in one batch.
+    [[nodiscard]] Page
+    first_batch(const Page& page, read_scale wanted, std::size_t bytes_max, page_allowance& room) {
+        if (wanted.halvings == 0 || !page.is_whole || !page.block) return page;
         const std::size_t count = page.block->size();
         if (count < 2 || page.block->bytes(0, count).size() <= bytes_max * page.readers)
             return page;

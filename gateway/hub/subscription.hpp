@@ -122,7 +122,7 @@ protected:
     template <class Page>
     void note_page(const Page& page, read_scale wanted) noexcept {
         const std::size_t bytes = page.block ? page.block->memory() / page.readers : 0;
-        batch_.note_page(page.is_read_ahead ? bytes : bytes << wanted.halvings);
+        batch_.note_page(page.is_whole ? bytes : bytes << wanted.halvings);
     }
 
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.

@@ -61,11 +61,11 @@ public:
             coverage,
             ++readers,
             is_shared,
-            is_read_ahead};
+            is_whole};
     }
 
     bool is_shared = false;
-    bool is_read_ahead = false;
+    bool is_whole = false;
 
 private:
     journal_position from_;
@@ -307,7 +307,7 @@ pattern_feeds::read_page(feed_ptr feed, slice_request wanted, slice_key key, rea
     journal_slice slice = co_await std::move(reading);
     auto shared = std::make_shared<shared_slice>(wanted.from, std::move(slice), hub_.limits());
     shared->is_shared = slices_.waiters(key) > 1;
-    shared->is_read_ahead = room != nullptr;
+    shared->is_whole = room || scale.halvings == 0;
     co_return shared;
 }
 

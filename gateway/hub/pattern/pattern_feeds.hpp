@@ -24,7 +24,7 @@ struct feed_page {
     std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
     std::size_t readers = 1;                               // That have received this block so far.
     bool is_shared = false;                                // Another reader has joined the read.
-    bool is_read_ahead = false; // It is whole, although its readers asked for less.
+    bool is_whole = false; // The read was not halved; see read_scale.
 
     void end_at_last_item() {
         scanned = block->last();

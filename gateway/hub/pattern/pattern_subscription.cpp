@@ -158,10 +158,8 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
     note_page(page, scale);
-    // A reader that wants whole pages, such as a scan, can have joined the read of a subscriber.
-    const bool is_sent = send_page(
-        scale.halvings > 0 ? buffer_.first_batch(page, batch_bytes_max, hub_.allowance) : page
-    );
+    const bool is_sent =
+        send_page(buffer_.first_batch(page, scale, batch_bytes_max, hub_.allowance));
     if (is_sent && may_read_ahead_) slices_ = std::move(slices);
     co_return std::nullopt;
 }

@@ -42,7 +42,7 @@ boost::asio::awaitable<page_ptr> shared_reads::read_page(page_request wanted) {
         read = whole_page(std::move(events));
     }
     const auto page = encode(wanted, read.source->bounds, read.events, read.scanned);
-    page->is_read_ahead = room != nullptr;
+    page->is_whole = room || wanted.scale.halvings == 0;
     co_return page;
 }
 

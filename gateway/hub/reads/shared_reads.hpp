@@ -39,7 +39,7 @@ struct frame_page {
     block_ptr block;             // Null where the page holds no event.
     std::size_t events_read = 0; // Includes those that a view has omitted.
     std::size_t readers = 1;     // That have shared the read.
-    bool is_read_ahead = false;  // It is whole, although its readers asked for less.
+    bool is_whole = false;       // The read was not halved; see read_scale.
 
     void end_at_last_item() noexcept { scanned = block->last(); }
 };

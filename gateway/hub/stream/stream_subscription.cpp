@@ -124,7 +124,7 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     // A reader that has received nothing yet survives a restore, which can lower the head.
     if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
     note_page(*page, scale);
-    send_page(buffer_.first_batch(*page, batch_bytes_max, hub_.allowance));
+    send_page(buffer_.first_batch(*page, scale, batch_bytes_max, hub_.allowance));
     co_return std::nullopt;
 }
 
