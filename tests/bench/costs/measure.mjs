@@ -1,7 +1,7 @@
 // Counts what an operation costs a gateway that has just started on a store with data.
 
 import { readFile, writeFile } from "node:fs/promises";
-import { mebibyte, underLimit } from "../../support/container.mjs";
+import { limit, mebibyte, underLimit } from "../../support/container.mjs";
 import { Gateway, startGateway } from "../../support/gateway.mjs";
 import { call } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
@@ -10,13 +10,12 @@ import { until } from "../../support/wait.mjs";
 import { addEvents, operations, writes } from "./operations.mjs";
 import { openRelay } from "./relay.mjs";
 
-const ampleLimit = 256;
 const withoutBackgroundWork = ["--poll-interval", "1m", "--apply-retention", "off", "--capture-repair", "off"];
 
-/** Each operation without a memory limit, and with one. */
+/** Each operation without a memory limit, and with one that leaves ample room. */
 export const rows = Object.entries(operations).flatMap(([name, operation]) => [
   { name, ...operation, isWrite: name in writes },
-  { name: `${name}, in ${ampleLimit} MiB`, ...operation, isWrite: name in writes, limit: ampleLimit * mebibyte },
+  { name: `${name}, with a limit`, ...operation, isWrite: name in writes, limit },
 ]);
 
 /** Postgres is a server of its own, so that other tests cannot delay it. */
@@ -49,13 +48,13 @@ async function totals(gateway, relay) {
 
 /** During writes, SQLite's bytes depend on how often the watcher wakes. */
 function unitsOf(row, isPostgres) {
-  if (row.units) return row.units;
+  if (row.countsOnlyMemory) return ["MiB"];
   if (isPostgres) return ["trips", "reads", "KiB", "MiB"];
   return row.isWrite ? ["reads", "MiB"] : ["reads", "KiB", "MiB"];
 }
 
 async function measure({ program, url, relay }, row) {
-  const args = ["--store", relay ? relay.url : url, "--shards", "1", ...(row.isTimed ? [] : withoutBackgroundWork)];
+  const args = ["--store", relay ? relay.url : url, "--shards", "1", "--durable-streams", "/ds", ...(row.isTimed ? [] : withoutBackgroundWork)];
   const gateway = new Gateway({ program, store: url, args, ...(row.limit && underLimit(row.limit)) });
   try {
     await gateway.start();

@@ -26,6 +26,8 @@ export async function addEvents(gateway) {
   const add = async (events, batch = 1000) => {
     for (let from = 0; from < events.length; from += batch) await succeeded(publishMany(gateway, events.slice(from, from + batch)));
   };
+  const burst = (n) => ({ streamId: "bursts", payload: { kind: n % 200 ? "usual" : "rare", ...text(n % 900 < 6 ? 400_000 : 1) } });
+  await add(times(2000, burst), 100);
   const row = (streamId, key) => ({ streamId, key: `${key}`, payload: 1 });
   await add(times(long, (n) => ({ streamId: "long", payload: { load: n % 97, kind: n % 100 ? "usual" : "rare", ...text(200) } })));
   await add(eventsFor(Array(1000).fill("documents"), text(4000)), 200);
@@ -177,7 +179,7 @@ export const writes = {
  * - run(gateway, startCounting) takes a gateway that has just started. It can call startCounting() to omit what it has done so far,
  *   except for the memory.
  * - fill(gateway) prepares its store. The default is addEvents().
- * - `units` are those that are compared. The default is all.
+ * - With `countsOnlyMemory`, the other counts are omitted.
  * - With `isTimed`, the gateway has its default intervals, and the counts are per second.
  * - With `isBatched`, the gateway combines work that happens to arrive together, so the counts vary more.
  */
@@ -190,6 +192,8 @@ export const operations = {
   "a page of 4 MB": { run: get("/streams/documents/events?after=0&limit=1000") },
   "10 backward pages": { run: repeat(10, (n) => get(`/streams/long/events?before=${2000 - 100 * n}`)) },
   "a backward page of large events": { run: get("/streams/files/events?before=101") },
+  "a search among bursts of large events": { run: get("/streams/bursts/events?last=8&where=/kind=rare") },
+  "10 single events": { run: repeat(10, (n) => get(`/streams/long/events/${1 + 100 * n}`)) },
   "a filtered page": { run: get("/streams/long/events?after=0&where=/kind=rare") },
   "10 long-polls of history": { run: repeat(10, (n) => read("long-poll", { stream: "long", after: 100 * n }, 100)) },
   "a download": { run: read("NDJSON", { stream: "long", after: 0 }, long) },
@@ -198,10 +202,11 @@ export const operations = {
   "SSE from the start": { run: read("SSE", { stream: "long", after: 0 }, long) },
   "SSE of 4 KB events": { run: read("SSE", { stream: "documents", last: 300 }, 300) },
   "WebSocket from the start": { run: read("WebSocket", { stream: "long", after: 0 }, long) },
+  "Durable Streams from the start": { run: get("/ds/long?offset=-1") },
   "a crowd after 500 missed events": { run: together(crowd, () => read("SSE", { stream: "long", after: long - 500 }, 500)), isBatched: true },
   "a crowd with one stream each": { run: together(crowd, (n) => read("SSE", { stream: `inbox.${n}`, after: 0 }, 20)), isBatched: true },
   // How much they read depends on the socket buffers of the machine.
-  "300 stalled subscribers": { run: stalledCrowd, units: ["MiB"] },
+  "300 stalled subscribers": { run: stalledCrowd, countsOnlyMemory: true },
   "a table over SSE": { run: read("SSE", { stream: "table", from: "latest" }, rows) },
   "a table's missed changes over SSE": { run: read("SSE", { stream: "table", after: rows, latestThrough: rows }, rows) },
   "a page of a table": { run: get("/streams/table/events?from=latest&limit=1000") },

@@ -19,9 +19,10 @@ export function higherUnits(engine, row, costs, reference) {
   return Object.keys(costs).filter((unit) => costs[unit] > factor(unit) * reference[unit] + noise[engine][unit]);
 }
 
-/** Writes one line for each row, so that a commit shows which rows have changed. */
+/** Writes one line for each row, as the formatter would, so that a commit shows which rows have changed. */
 export function record(costs) {
-  const linesOf = (rows) => Object.entries(rows).map(([name, row]) => `    ${JSON.stringify(name)}: ${JSON.stringify(row)}`);
+  const inOneLine = (row) => JSON.stringify(row, null, 1).replace(/\n */g, " ");
+  const linesOf = (rows) => Object.entries(rows).map(([name, row]) => `    ${JSON.stringify(name)}: ${inOneLine(row)}`);
   const engines = Object.entries(costs).map(([engine, rows]) => `  "${engine}": {\n${linesOf(rows).join(",\n")}\n  }`);
   writeFileSync(file, `{\n${engines.join(",\n")}\n}\n`);
 }
