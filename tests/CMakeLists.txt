@@ -14,6 +14,7 @@ math(EXPR contract_timeout "300 * ${timeout_factor}")
 
 # The server's port is not known before it runs, but the file that will name it is.
 set(postgres_file "${CMAKE_BINARY_DIR}/postgres/url")
+set(clean_environment "${CMAKE_CURRENT_SOURCE_DIR}/support/clean_environment.sh")
 set(test_environment
     "UBSAN_OPTIONS=print_stacktrace=1"
     "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan_suppressions.txt"
@@ -26,7 +27,7 @@ set(test_environment
 
 set(postgres_server "${CMAKE_CURRENT_SOURCE_DIR}/support/postgres_server.sh")
 foreach(step IN ITEMS start stop)
-  add_test(NAME postgres.${step} COMMAND "${postgres_server}" ${step} "${postgres_file}")
+  add_test(NAME postgres.${step} COMMAND "${clean_environment}" "${postgres_server}" ${step} "${postgres_file}")
   set_tests_properties(postgres.${step} PROPERTIES LABELS tool:postgres TIMEOUT 120 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(postgres.start PROPERTIES FIXTURES_SETUP postgres)

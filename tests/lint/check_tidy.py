@@ -118,7 +118,7 @@ def main() -> int:
     for name in names:
         groups[group_of(name)].append(name)
     commands = json.loads((BUILD / "compile_commands.json").read_text())
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", "1"))) as pool:
         results = list(pool.map(lambda group: check(group, groups[group], commands), groups))
     print(f"check_tidy: {len(names)} files in {len(groups)} groups, {results.count(False)} groups with findings")
     return 0 if all(results) else 1

@@ -2,7 +2,7 @@
 // builds: release
 // load: long
 //
-// The packages that `./dev setup --build` chooses, on a copy of this machine that claims to be another distribution.
+// How `./dev` fits another machine: its number of jobs, and the packages that `./dev setup --build` chooses on another distribution.
 
 import assert from "node:assert/strict";
 import { copyFile, mkdtemp, rm } from "node:fs/promises";
@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { run } from "../support/process.mjs";
-import { needsRight } from "../support/tools.mjs";
+import { needsMount, needsRight } from "../support/tools.mjs";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 const machine = join(here, "another_machine.sh");
@@ -22,6 +22,21 @@ async function setUpAfter(t, preparation) {
   await copyFile(join(here, "../../dev"), join(directory, "dev"));
   return run(machine, [directory, "bash", "-ec", `${preparation}; /srv/dev setup --build`]);
 }
+
+describe("./dev", { skip: needsMount() }, () => {
+  for (const [limit, expected] of [
+    ["max", "16 216"],
+    [4e9, "2 27"],
+    [1e9, "1 27"],
+  ])
+    it(`chooses ${expected.replace(" ", " compilers and ")} test slots for 16 cores, 64 GB and the limit ${limit}`, async () => {
+      const script = `mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup; echo ${limit} >memory.max
+        echo 'MemTotal: 64000000 kB' >meminfo; mount --bind meminfo /proc/meminfo
+        unset CMAKE_BUILD_PARALLEL_LEVEL; export OMP_NUM_THREADS=16; source "$0" help >/dev/null; echo $CMAKE_BUILD_PARALLEL_LEVEL $test_slots`;
+
+      assert.equal((await run("unshare", ["--mount", "bash", "-c", script, join(here, "../../dev")])).stdout.trim(), expected);
+    });
+});
 
 describe("./dev setup --build", { skip: needsRight(machine, "/srv", "true") }, () => {
   for (const [id, debianVersion, boost] of [

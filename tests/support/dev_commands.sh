@@ -148,7 +148,7 @@ run_tests() {
     shift
     say "testing $preset"
     rm -f "build/$preset"/Testing/Temporary/LastTest*.log
-    ctest --preset "$preset" --no-label-summary "$@"
+    ctest --preset "$preset" --no-label-summary --parallel "${test_slots:?}" "$@"
     status=$?
     record_results "$preset"
     return $status

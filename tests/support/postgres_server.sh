@@ -59,7 +59,7 @@ initialise() {
     cat >>"$directory/data/postgresql.conf" <<END
 listen_addresses = '127.0.0.1'
 unix_socket_directories = '$directory'
-max_connections = 300
+max_connections = $(($(nproc) < 2 ? 300 : $(nproc) * 150))
 wal_level = replica
 max_wal_size = 2GB
 shared_buffers = 128MB

@@ -11,8 +11,8 @@ set(valid_builds quick broad release asan tsan)
 set(valid_load idle light normal long alone)
 set(valid_http2 yes)
 
-# The presets give ctest 27 slots, and a normal test takes four. Six tests therefore work at a time, which keeps two
-# cores busy, and tests that wait fill the remaining slots. Tests with a higher cost start first.
+# ./dev gives ctest 27 slots for every two cores, and a normal test takes four. Six tests therefore work at a time, which
+# keeps two cores busy, and tests that wait fill the remaining slots. Tests with a higher cost start first.
 set(scheduling_idle PROCESSORS 1 COST 300)
 set(scheduling_light PROCESSORS 3 COST 100)
 set(scheduling_normal PROCESSORS 4)
@@ -61,7 +61,7 @@ function(streamld_test name)
   list(APPEND labels ${test_BUILDS} ${test_TOOLS} ${test_TARGETS})
   list(PREPEND test_ENVIRONMENT ${test_environment})
 
-  add_test(NAME ${name} COMMAND ${test_COMMAND})
+  add_test(NAME ${name} COMMAND "${clean_environment}" ${test_COMMAND})
   set_tests_properties(
     ${name} PROPERTIES LABELS "${labels}" TIMEOUT ${test_TIMEOUT} ENVIRONMENT "${test_ENVIRONMENT}" ${scheduling_${test_LOAD}}
   )
