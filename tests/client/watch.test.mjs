@@ -80,6 +80,21 @@ describe("a watch", () => {
     return { view, client, advance, change: async () => witness.reached(await publish(gateway, stream, 1)) };
   }
 
+  it("calls again for an event that arrives during a call", async (t) => {
+    const { view, advance, change } = await startQuiet(t, "overlapping");
+    let finish;
+    view.respond = () => new Promise((resolve) => (finish = resolve));
+    await change();
+    await change();
+    assert.equal(view.calls.length, 1);
+
+    view.respond = () => {};
+    finish();
+    await advance(600_000);
+
+    assert.equal(view.calls.length, 2);
+  });
+
   it("makes one call for all events of a pause, and none without an event", async (t) => {
     const { view, advance, change } = await startQuiet(t, "busy");
     for (let count = 0; count < 5; count += 1) await change();

@@ -8,8 +8,12 @@ import { startGateway } from "./gateway.mjs";
 import { withParts } from "./postgres.mjs";
 import { until } from "./wait.mjs";
 
-/** Starts a gateway on the database at `url`. Reads of an event that contains `marker` wait until `release` is called. */
-export async function startHoldingGateway(t, url, marker, options) {
+/**
+ * Starts a gateway on the database at `url`. Reads of an event that contains `marker` wait until `release` is called. `prepare` can
+ * use the gateway before that applies.
+ */
+export async function startHoldingGateway(t, url, marker, { prepare, ...options } = {}) {
+  let isArmed = !prepare;
   let release;
   const released = new Promise((resolve) => (release = resolve));
   let isHeld = false;
@@ -17,7 +21,7 @@ export async function startHoldingGateway(t, url, marker, options) {
     let text = "";
     for await (const chunk of chunks) {
       text = text.slice(-marker.length) + chunk.toString("latin1");
-      if (text.includes(marker)) {
+      if (isArmed && text.includes(marker)) {
         isHeld = true;
         await released;
       }
@@ -32,5 +36,7 @@ export async function startHoldingGateway(t, url, marker, options) {
     relay.close();
   });
   const gateway = await startGateway(t, { ...options, store: withParts(url, { port: relay.address().port }) });
+  await prepare?.(gateway);
+  isArmed = true;
   return { gateway, release, untilHeld: () => until(() => isHeld, "the read has reached the marked event") };
 }

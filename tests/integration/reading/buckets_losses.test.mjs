@@ -32,4 +32,30 @@ describe("buckets", () => {
       });
     }
   }
+
+  test("a trim during the scan between two cached summaries is reported", async (t) => {
+    const path = "/events/buckets?match=fleet.*&time=/t";
+    const add = (stream, count, fields) => publishBatch(writer, `fleet.${stream}`, Array(count).fill({ t: 1, pad: "x".repeat(3300), ...fields }));
+    // A segment has about 300 of these events. The deletion of `gone` invalidates the segments in the middle.
+    for (let round = 0; round < 10; round += 1) await add("x", 100);
+    await add("held", 1, { marker: 1 });
+    for (let round = 0; round < 30; round += 1) {
+      await add("gone", 1);
+      await add(round < 25 ? "other" : "x", 100);
+    }
+    for (let round = 0; round < 30; round += 1) await add("x", 100);
+    async function prepare(gateway) {
+      await call(gateway, "GET", path);
+      await call(writer, "DELETE", at("fleet.gone"));
+    }
+    const { gateway, untilHeld, release } = await startHoldingGateway(t, writer.store, '"marker"', { prepare });
+    const reading = call(gateway, "GET", path);
+    await untilHeld();
+
+    // The scan omits the events of `x` in the middle. The journal reports that only among the events that have summaries.
+    await call(writer, "DELETE", at("fleet.x", "/events?through=3000"));
+    release();
+
+    assert.deepEqual((await reading).json.incomplete, ["trimmed"]);
+  });
 });

@@ -80,12 +80,15 @@ test("the idempotency key of a trimmed event is deleted after a day, without ano
   const { db } = await openStore(t);
   await db.run("SELECT streamld.publish_once('s', n::text, '1') FROM generate_series(1, 2) AS n");
   const tokens = () => db.value("SELECT array_agg(token ORDER BY token) FROM streamld.idempotency");
+  const age = (hours) =>
+    db.run(`UPDATE streamld.idempotency SET created_at = created_at - ${hours * 3600};
+      UPDATE streamld.sweep_progress SET revisit_at = revisit_at - ${hours * 3600}`);
+  await age(23);
   await compact(db, 1);
   await sweepAll(db);
   assert.deepEqual(await tokens(), ["1", "2"]);
 
-  await db.run(`UPDATE streamld.idempotency SET created_at = created_at - 91000;
-    UPDATE streamld.sweep_progress SET revisit_at = revisit_at - 91000`);
+  await age(3);
   await db.run("SELECT streamld.sweep(NULL, 2000)");
 
   assert.deepEqual(await tokens(), ["2"]);
