@@ -152,6 +152,12 @@ endif()
 
 set(STREAMLD_TESTED_PROGRAM $<TARGET_FILE:streamld> CACHE STRING "The executable that the Node tests run")
 
+# See support/test_clock.mjs. The library runs before a sanitizer is ready, so it must not use one.
+add_library(test_clock MODULE support/preloaded/test_clock.cpp)
+target_link_libraries(test_clock PRIVATE streamld_options ${CMAKE_DL_LIBS})
+target_compile_options(test_clock PRIVATE -fno-sanitize=all)
+target_link_options(test_clock PRIVATE -fno-sanitize=all)
+
 streamld_node_tests(integration)
 streamld_node_tests(integration/*)
 # Only the integration tests can use HTTP/2 instead of HTTP/1.1.

@@ -12,7 +12,7 @@ import { needsMount } from "../support/tools.mjs";
 import { meterFor, rows } from "./costs/measure.mjs";
 import { higherUnits, recorded } from "./costs/recorded.mjs";
 
-// A busy machine can only add costs, because a pause ends the gateway's read-ahead. A fault adds them in every run.
+// A busy machine can only add costs, such as the gateway's periodic checks. A fault adds them in every run.
 const attemptsMax = 8;
 
 const engine = usesPostgres ? "postgres" : "sqlite";

@@ -18,13 +18,13 @@ export function underLimit(bytes) {
   };
 }
 
-/** With "max" as `bytes`, there is no limit. */
-export function startWithLimit(t, bytes, ...args) {
-  return startGateway(t, {
-    args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
-    ...underLimit(bytes),
-  });
-}
+/** Options for startGateway(). With "max" as `bytes`, there is no limit. */
+export const inContainer = (bytes, ...args) => ({
+  args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
+  ...underLimit(bytes),
+});
+
+export const startWithLimit = (t, bytes, ...args) => startGateway(t, inContainer(bytes, ...args));
 
 export const heldBytes = (gateway, pool) => metric(gateway, "streamld_memory_reserved_bytes", pool && { pool });
 export const becomesIdle = (gateway) => until(async () => (await heldBytes(gateway)) === 0, "all memory to be released");

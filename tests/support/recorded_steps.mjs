@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { startGateway } from "./gateway.mjs";
 import { call } from "./http.mjs";
 import { sqliteOk } from "./process.mjs";
+import { startWithClock } from "./test_clock.mjs";
 import { command } from "./transfer.mjs";
 
 /** A later release can add fields, and can reword its errors. */
@@ -26,8 +27,11 @@ async function send(gateway, { ask, as, body, headers }) {
   return { ...head, body: json };
 }
 
-export async function replaySteps(t, store, steps) {
-  const gateway = await startGateway(t, { store, args: ["--apply-retention", "off", "--capture-repair", "off"] });
+/** With `date`, in milliseconds, the gateway's calendar starts at that time. */
+export async function replaySteps(t, store, steps, date) {
+  const options = { store, args: ["--apply-retention", "off", "--capture-repair", "off"] };
+  const gateway = await (date ? startWithClock(t, { ...options, date }) : startGateway(t, options));
+  if (date && !gateway.hasTestClock) return t.skip("a static executable cannot be given another date");
   for (const step of JSON.parse(steps)) {
     const result = step.sql ? { rows: linesOf(await sqliteOk(store, step.sql)) } : await send(gateway, step);
     assertIncludes(result, step.heard, step.ask ?? step.sql);

@@ -116,9 +116,9 @@ function(streamld_node_test path)
       ${name}
       # `./dev test --case` sets STREAMLD_CASE.
       COMMAND sh -c [[exec "$0" --test-reporter=spec ${STREAMLD_CASE:+"--test-name-pattern=$STREAMLD_CASE"} "$1"]] "${NODE}" "${source}"
-      TARGETS streamld TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} TOOLS npm ${tools} LOAD ${load}
+      TARGETS streamld test_clock TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} TOOLS npm ${tools} LOAD ${load}
       ENVIRONMENT STREAMLD_TEST_STORE=${engine} STREAMLD_TEST_HTTP_DEFAULT=${http} "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
-      ${ARGN}
+      "STREAMLD_TEST_CLOCK=$<TARGET_FILE:test_clock>" ${ARGN}
     )
     # Node would parse the extra certificates at every start, and the tests contact only their own servers.
     set_tests_properties(

@@ -2,10 +2,11 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { limit, mebibyte, underLimit } from "../../support/container.mjs";
-import { Gateway, startGateway } from "../../support/gateway.mjs";
+import { startGateway } from "../../support/gateway.mjs";
 import { call } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { PostgresServer } from "../../support/postgres.mjs";
+import { startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 import { addEvents, operations, writes } from "./operations.mjs";
 import { openRelay } from "./relay.mjs";
@@ -55,9 +56,12 @@ function unitsOf(row, isPostgres) {
 
 async function measure({ program, url, relay }, row) {
   const args = ["--store", relay ? relay.url : url, "--shards", "1", "--durable-streams", "/ds", ...(row.isTimed ? [] : withoutBackgroundWork)];
-  const gateway = new Gateway({ program, store: url, args, ...(row.limit && underLimit(row.limit)) });
+  const cleanups = [];
+  const owner = { after: (cleanup) => cleanups.push(cleanup) };
+  // With the slow clock, a busy machine does not make a fast reader seem slow, which would end the gateway's read-ahead.
+  const start = row.isWrite || row.isTimed ? startGateway : startWithClock;
   try {
-    await gateway.start();
+    const gateway = await start(owner, { program, store: url, args, ...(row.limit && underLimit(row.limit)) });
     await call(gateway, "GET", "/streams/long/events?last=1");
     let before;
     const startCounting = async () => {
@@ -74,6 +78,6 @@ async function measure({ program, url, relay }, row) {
     const costs = { trips: growth("trips"), reads: growth("reads"), KiB: growth("KiB"), MiB: ((await gateway.rss("VmHWM")) - memory) / mebibyte };
     return Object.fromEntries(unitsOf(row, relay).map((unit) => [unit, Math.round(costs[unit])]));
   } finally {
-    await gateway.discard();
+    for (const cleanup of cleanups) await cleanup();
   }
 }

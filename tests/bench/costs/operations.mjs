@@ -1,7 +1,6 @@
 // The ordinary operations whose costs are counted, and the data that they read. Each one fails if it is refused or incomplete.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { captureTools } from "../../support/capture.mjs";
 import { Connection } from "../../support/connection.mjs";
@@ -9,6 +8,7 @@ import { at, call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
 import { RawConnection } from "../../support/raw.mjs";
+import { untilStalled } from "../../support/stalled_sockets.mjs";
 import { readEach } from "../../support/transports.mjs";
 import { until, within } from "../../support/wait.mjs";
 
@@ -137,13 +137,6 @@ async function capturedChanges(gateway, startCounting) {
   reader.close();
 }
 
-/** Counts the gateway's sockets whose clients have no room, which the kernel shows as a timer of type 4 (zero window probe). */
-async function fullSockets(gateway) {
-  const port = gateway.port.toString(16).toUpperCase().padStart(4, "0");
-  const table = await readFile("/proc/net/tcp", "utf8");
-  return [...table.matchAll(new RegExp(`: 0100007F:${port} \\S+ 01 \\S+ 04:`, "g"))].length;
-}
-
 async function stalledCrowd(gateway) {
   const stall = async (n) => {
     const connection = await RawConnection.open(gateway.port);
@@ -152,13 +145,7 @@ async function stalledCrowd(gateway) {
     return connection;
   };
   const connections = await Promise.all(times(300, stall));
-  let delivered = 0;
-  const hasStopped = async () => {
-    const before = delivered;
-    delivered = await metric(gateway, "streamld_events_delivered_total");
-    return delivered === before && (await fullSockets(gateway)) >= connections.length;
-  };
-  await until(hasStopped, "full sockets");
+  await untilStalled(gateway, connections.length);
   for (const connection of connections) connection.destroy();
 }
 
@@ -169,9 +156,9 @@ export const writes = {
   "2 MB with each=line": { run: upload("?each=line"), isBatched: true },
   "a batch for 500 streams": { run: (gateway) => succeeded(publishMany(gateway, eventsFor(streamNames(newStream(), 500)))) },
   "5 captured changes": { run: capturedChanges, fill: captureOrders, isBatched: true },
-  "20 live events for a crowd": { run: live("SSE", (stream) => ({ stream })) },
-  "20 live events for a crowd over WebSocket": { run: live("WebSocket", (stream) => ({ stream })) },
-  "20 live events for a pattern's crowd": { run: live("SSE", () => ({ match: "new.*" })) },
+  "20 live events for a crowd": { run: live("SSE", (stream) => ({ stream })), isBatched: true },
+  "20 live events for a crowd over WebSocket": { run: live("WebSocket", (stream) => ({ stream })), isBatched: true },
+  "20 live events for a pattern's crowd": { run: live("SSE", () => ({ match: "new.*" })), isBatched: true },
   "an event for waiting long-polls": { run: waitingPolls, isBatched: true },
 };
 

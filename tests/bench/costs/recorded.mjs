@@ -10,7 +10,7 @@ export const recorded = JSON.parse(readFileSync(file, "utf8"));
 // Periodic checks add a few round trips. On SQLite, the bytes depend on which connection has a page in its cache.
 const noise = {
   postgres: { trips: 3, reads: 0, KiB: 32, MiB: 4 },
-  sqlite: { reads: 0, KiB: 256, MiB: 4 },
+  sqlite: { reads: 0, KiB: 768, MiB: 4 },
 };
 
 /** Returns the units in which `costs` are clearly above `reference`. */

@@ -493,12 +493,9 @@ describe("features of commit 59946ef1", () => {
       if (first === "export") assert.equal(await exportOf(store), readSample(commit, "staged/sqlite.export"));
       if (first === "sqlite3") await sqliteOk(store, "INSERT INTO streamld_publish (stream, payload) VALUES ('other', '1')");
 
-      // The sample is over 24 hours old, so a compaction discards idempotency keys. It must therefore follow the retries.
-      const steps = JSON.parse(readSample(commit, "staged/sqlite.steps.json"));
-      const compaction = steps.findIndex((step) => step.ask?.startsWith("DELETE "));
-      const [moved] = steps.splice(compaction, 1);
-      steps.splice(-1, 0, moved);
-      await replaySteps(t, first === "backup" ? `${store}.backup` : store, JSON.stringify(steps));
+      // A compaction discards the idempotency keys that are over 24 hours old, so the gateway runs at the sample's date.
+      const date = 1000 * Number(/"lastEventAt":(\d+)/.exec(readSample(commit, "staged/sqlite.export"))[1]) + 60_000;
+      await replaySteps(t, first === "backup" ? `${store}.backup` : store, readSample(commit, "staged/sqlite.steps.json"), date);
     });
   }
 });

@@ -8,7 +8,6 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
@@ -78,12 +77,12 @@ describe("problems of background jobs", { concurrency: true }, () => {
   test("a pooler without notifications is a problem only if --postgres-listen-url leads to it", needsPooler, async (t) => {
     const store = await startPgBouncer(t, (await createServer(t)).url(), 20);
     const supported = await startGateway(t, { store });
+    await until(() => /notifications are not arriving/.test(supported.stderr), "the first missing ping");
+    // This gateway starts later, so the other one has had enough time to list the same problem.
     const mistaken = await startGateway(t, { store, args: ["--postgres-listen-url", store] });
 
     await listedProblem(mistaken, "listener-failing");
-    await pause(5000); // The other gateway's second ping is missing too by then.
 
-    assert.match(supported.stderr, /notifications are not arriving/);
     assert.deepEqual(await typesOf(supported), []);
   });
 });

@@ -7,13 +7,14 @@
 import assert from "node:assert/strict";
 import { env } from "node:process";
 import { describe, it } from "node:test";
-import { assertPeak, becomesIdle, heldBytes, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
+import { assertPeak, becomesIdle, heldBytes, inContainer, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
 import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { RawConnection } from "../../support/raw.mjs";
 import { lockStream } from "../../support/stream_lock.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { openReader, readEach } from "../../support/transports.mjs";
 import { until, within, workloadSeconds } from "../../support/wait.mjs";
@@ -27,6 +28,8 @@ const json = { "content-type": "application/json" };
 const largestBatch = Buffer.from(`${text(mebibyte - 1)}\n`.repeat(16));
 
 const startInContainer = (t, ...args) => startWithLimit(t, limit, ...args);
+// For the tests that must not race the eviction of stalled clients after 15 seconds, or the expiry of the cache.
+const startWithSlowClock = (t, ...args) => startWithClock(t, inContainer(limit, ...args));
 
 /** Sends the start of a request, and then neither sends nor reads. */
 async function stall(t, gateway, request) {
@@ -134,7 +137,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
   });
 
   it("stalled clients delay large requests, but not small ones, live events or health checks", async (t) => {
-    const gateway = await startInContainer(t, "--websocket-compression", "on");
+    const gateway = await startWithSlowClock(t, "--websocket-compression", "on");
     assert.equal((await call(gateway, "POST", at("history", "/events"), { headers: ndjson, body: largestBatch })).status, 201);
     const stalled = [];
     for (const mebibytes of [15, 15, 15, 15, 10, 15]) stalled.push(await stallUpload(t, gateway, mebibytes));
@@ -171,17 +174,18 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     assert.equal((await call(gateway, "GET", at("small", "/events"))).json.events.length, 2);
     assert.equal((await call(gateway, "GET", "/readyz")).status, 200);
 
-    for (const answer of await Promise.all(refusals)) {
+    for (const answer of await advanceUntil(gateway, Promise.all(refusals), 8)) {
       assertProblem(answer, 429, "too-many-requests");
       assert.ok(answer.headers["retry-after"]);
     }
     assert.match((await call(gateway, "GET", "/streamld/status")).text, /memory-budget-exhausted/);
-    assert.deepEqual(await Promise.all(aborted), [0, 0]);
+    assert.deepEqual(await advanceUntil(gateway, Promise.all(aborted), 2), [0, 0]);
     for (const stream of ["refused", "paused"]) assert.equal((await call(gateway, "GET", at(stream))).status, 404);
     for (const socket of stalled) socket.destroy();
     await Promise.all(paused);
     assert.equal((await streamInfo(gateway, "paused")).head, 3);
-    assert.equal((await call(gateway, "GET", at("history", "/events"))).json.events.length, 8);
+    await becomesIdle(gateway);
+    assert.equal((await call(gateway, "GET", at("history", "/events"))).json.events.length, 9);
     await becomesIdle(gateway);
   });
 
@@ -200,7 +204,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
   });
 
   it("a long-poll without a cursor skips no event for which there is no memory", async (t) => {
-    const gateway = await startInContainer(t, "--max-payload", "16MiB");
+    const gateway = await startWithSlowClock(t, "--max-payload", "16MiB");
     await publish(gateway, "large", text(13 * mebibyte), { headers: json });
     const stalled = [];
     for (const mebibytes of [13, 26, 39, 52, 65]) {
@@ -215,10 +219,8 @@ describe("under a memory limit", { skip: needsMount() }, () => {
 
     await publish(gateway, "large", text(13 * mebibyte), { headers: json });
 
-    const { events, next } = (await poll).json;
-    // On a slow machine, the readers have stalled for 15 seconds by now, and the gateway makes room by disconnecting them.
-    if (events.length > 0) assert.match((await call(gateway, "GET", "/streamld/status")).text, /stalled-readers-disconnected/);
-    assert.deepEqual([events.map(({ sequence }) => sequence), next], events.length > 0 ? [[2], 2] : [[], 1]);
+    const { events, next } = (await advanceUntil(gateway, poll, 8)).json;
+    assert.deepEqual([events, next], [[], 1]);
     for (const socket of stalled) socket.destroy();
     assert.equal((await call(gateway, "GET", at("large", "/events?after=1&wait=60"))).json.next, 2);
   });
@@ -258,20 +260,16 @@ describe("under a memory limit", { skip: needsMount() }, () => {
 
   it("the default cache shrinks, but one that is set does not", async (t) => {
     const cached = async (...args) => {
-      const gateway = await startInContainer(t, ...args);
+      const gateway = await startWithSlowClock(t, ...args);
       const readers = await Promise.all(times(8, () => WsClient.open(gateway, "?stream=s&after=0")));
       t.after(() => readers.map((reader) => reader.terminate()));
       await call(gateway, "POST", at("s", "/events"), { headers: ndjson, body: largestBatch.subarray(0, 12 * mebibyte) });
-      // Cached events expire within seconds, so on a busy machine the last sample alone can be too late.
-      let peak = await metric(gateway, "streamld_tail_bytes");
-      for (const reader of readers) {
-        await reader.frames("s", 12);
-        peak = Math.max(peak, await metric(gateway, "streamld_tail_bytes"));
-      }
-      return peak;
+      for (const reader of readers) await reader.frames("s", 12);
+      return metric(gateway, "streamld_tail_bytes");
     };
 
-    assert.ok((await cached()) <= 8 * mebibyte);
+    const byDefault = await cached();
+    assert.ok(byDefault >= mebibyte && byDefault <= 8 * mebibyte, `${byDefault} bytes`);
     assert.ok((await cached("--cache-size", "16MiB")) >= 12 * mebibyte);
   });
 });
