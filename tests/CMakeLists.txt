@@ -122,7 +122,8 @@ if(NOT STREAMLD_SANITIZE)
   set_target_properties(allocator_tests PROPERTIES STREAMLD_OWN_SQLITE ON)
   target_link_libraries(allocator_tests PRIVATE streamld_test_main streamld_test_support streamld_gateway streamld_options)
   streamld_test(
-    allocator COMMAND allocator_tests --catch_system_errors=no TARGETS allocator_tests BUILDS release TIMEOUT ${unit_timeout}
+    allocator COMMAND $<TARGET_FILE:allocator_tests> --catch_system_errors=no
+    TARGETS allocator_tests BUILDS release TIMEOUT ${unit_timeout}
   )
 endif()
 

@@ -37,7 +37,7 @@ foreach(target IN LISTS fuzz_targets)
   string(JSON mutations GET "${fuzz_plan}" ${target} short)
   streamld_test(
     fuzz.${target}
-    COMMAND streamld_fuzz ${target} "${CMAKE_CURRENT_LIST_DIR}/corpus/${target}.txt" ${mutations}
+    COMMAND $<TARGET_FILE:streamld_fuzz> ${target} "${CMAKE_CURRENT_LIST_DIR}/corpus/${target}.txt" ${mutations}
     TARGETS streamld_fuzz BUILDS asan TIMEOUT ${unit_timeout}
     # The program prints the input when it is aborted.
     ENVIRONMENT ASAN_OPTIONS=abort_on_error=1 UBSAN_OPTIONS=abort_on_error=1:print_stacktrace=1

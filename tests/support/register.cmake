@@ -43,6 +43,7 @@ endfunction()
 
 # streamld_test(<name> COMMAND <word>... TARGETS <target>... BUILDS <build>... TIMEOUT <seconds>
 #               [ENGINES <engine>...] [TOOLS <tool>...] [LOAD <load>] [ENVIRONMENT <NAME=value>...])
+# A script runs the command, so name a target's program as $<TARGET_FILE:target>.
 function(streamld_test name)
   cmake_parse_arguments(PARSE_ARGV 1 test "" "LOAD;TIMEOUT" "COMMAND;TARGETS;BUILDS;ENGINES;TOOLS;ENVIRONMENT")
   if(test_ENGINES STREQUAL "postgres")
