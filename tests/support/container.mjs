@@ -18,7 +18,7 @@ export function underLimit(bytes) {
   };
 }
 
-/** Options for startGateway(). With "max" as `bytes`, there is no limit. */
+/** Returns the options for startGateway() with a memory limit of `bytes`. The value "max" means unlimited. */
 export const inContainer = (bytes, ...args) => ({
   args: [...(args.includes("--shards") ? [] : ["--shards", "2"]), "--durable-streams", "/durable", ...args],
   ...underLimit(bytes),
