@@ -15,6 +15,7 @@ import { call } from "../../support/http.mjs";
 import { signingKey, startKeyServer } from "../../support/key_server.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { run } from "../../support/process.mjs";
+import { startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
@@ -26,8 +27,8 @@ const list = (gateway, token) => call(gateway, "GET", "/streams", { headers: bea
 const statusOf = async (gateway, token) => (await list(gateway, token)).status;
 const logged = (gateway, pattern) => until(() => pattern.test(gateway.stderr), `a log line like ${pattern}`);
 
-async function startWithKeys(t, args) {
-  const gateway = await startGateway(t, { args });
+async function startWithKeys(t, args, start = startGateway) {
+  const gateway = await start(t, { args });
   await logged(gateway, /JWT keys updated/);
   return gateway;
 }
@@ -50,23 +51,25 @@ describe("keys from a URL", { concurrency: 4 }, () => {
   test("a withdrawn key stops working after max-age, even for a cached token", async (t) => {
     const provider = await startKeyServer(t, [first, second]);
     provider.headers = { "cache-control": "max-age=1" };
-    const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl]);
+    const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl], startWithClock);
     const token = first.sign({ streamld });
     assert.equal(await statusOf(gateway, token), 200);
 
     provider.keys = [second];
+    await gateway.advance(5); // This is the shortest interval between fetches.
 
     await until(async () => (await statusOf(gateway, token)) === 401, "the token is rejected", 40);
   });
 
   test("tokens with unknown key IDs cause one fetch in ten seconds", async (t) => {
     const provider = await startKeyServer(t, [first]);
-    const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl]);
-    const start = Date.now();
+    const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl], startWithClock);
 
-    for (let n = 0; n < 300; n += 1) assertRefusesToken(await list(gateway, first.sign({ streamld }, { kid: `unknown-${n}` })));
-
-    assert.ok(provider.fetches >= 2 && provider.fetches <= 2 + (Date.now() - start) / 10_000, `${provider.fetches} fetches`);
+    for (const fetches of [2, 3]) {
+      for (let n = 0; n < 100; n += 1) assertRefusesToken(await list(gateway, first.sign({ streamld }, { kid: `unknown-${n}` })));
+      assert.equal(provider.fetches, fetches);
+      await gateway.advance(10);
+    }
   });
 
   test("the last good keys stay in use whatever the provider returns, and the log names the error", async (t) => {

@@ -10,6 +10,7 @@ import { captureTools } from "../../support/capture.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { freshDatabase, SqlSession } from "../../support/postgres.mjs";
 import { readSample } from "../../support/releases.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 
 const earlierScript = `BEGIN; ${readSample("22965a4e", "scripts/postgres-issues.sql")} COMMIT`;
@@ -109,16 +110,17 @@ describe("a gateway publishes the current row after another server has queued a 
       await gateway.stop();
     });
 
-  // This takes real time, because the gateway checks the queue every 30 seconds, and at least every five minutes.
   test("an old transaction ID, while the gateway is running", async (t) => {
     const { db, store, drained, history } = await withoutGateway(t);
-    const gateway = await startGateway(t, { store });
+    const gateway = await startWithClock(t, { store });
     await db.run(insert(1));
     await drained("issue.p");
 
     await db.run(`${insert(2)}; UPDATE streamld.capture_queue SET written = '3'`);
 
-    await until(() => /the captured stream/.test(gateway.stderr), "the warning", 330);
+    // The gateway checks the queue every 30 seconds, and at least every five minutes.
+    const warning = until(() => /the captured stream/.test(gateway.stderr), "the warning", 330);
+    await advanceUntil(gateway, warning, 330);
     await drained("issue.p");
     assert.equal(await history(), "1=new 2=new");
     await gateway.stop();

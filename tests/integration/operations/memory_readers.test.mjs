@@ -2,17 +2,17 @@
 // builds: release
 // load: light
 //
-// What subscribers cost when they stop reading. The eviction needs real time, because it waits for a long stall.
+// What subscribers cost when they stop reading.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
-import { assertPeak, heldBytes, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
+import { assertPeak, heldBytes, inContainer, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
 import { assertProblem, at, call, publish, publishBatch } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { listedProblem } from "../../support/status.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
 import { WsClient } from "../../support/websocket.mjs";
@@ -43,7 +43,7 @@ describe("subscribers that stop reading", { skip: needsMount() }, () => {
   const pattern = (t, gateway, cursor) => subscribe(t, gateway, `/events?match=fee*&last=${10_000 - cursor}`);
   for (const [name, stall] of Object.entries({ ...stallAfter, pattern }))
     test(`${name}: each holds one small batch`, async (t) => {
-      const gateway = await startWithLimit(t, limit);
+      const gateway = await startWithClock(t, inContainer(limit));
       await fill(gateway, 10_000, 500);
       const count = 29;
 
@@ -51,24 +51,28 @@ describe("subscribers that stop reading", { skip: needsMount() }, () => {
 
       await until(async () => (await metric(gateway, "streamld_events_delivered_total")) > count * 80, "full buffers");
       // The pages that were read ahead for them count too, until they expire.
-      await until(async () => {
+      const expiry = until(async () => {
         const bytes = await heldBytes(gateway);
         return bytes > count * 15_000 && bytes < count * 48_000;
       }, "each to hold 15 to 48 KB");
+      await advanceUntil(gateway, expiry, 30);
     });
 
   test("they are disconnected for the readers that wait, but a slow reader is not", async (t) => {
-    const gateway = await startWithLimit(t, limit / 2);
+    const gateway = await startWithClock(t, inContainer(limit / 2));
     for (let part = 0; part < 10; part += 1) await fill(gateway, 5, 1_000_000);
     const slow = await stallAfter["HTTP/1.1"](t, gateway, 0);
-    slow.on("data", () => slow.pause() && pause(200).then(() => slow.resume()));
 
     await Promise.all(times(45, (cursor) => Object.values(stallAfter)[cursor % 3](t, gateway, cursor)));
 
     await until(async () => (await heldBytes(gateway)) > 28 * mebibyte, "a full budget");
+    for (let seconds = 0; !/disconnecting clients that have stopped reading/.test(gateway.stderr); seconds += 1) {
+      assert.ok(seconds < 50, "nobody was disconnected before the write timeout");
+      for (let part = 0; part < 20; part += 1) await Promise.all([gateway.advance(0.05), slow.read()]);
+    }
     await listedProblem(gateway, "stalled-readers-disconnected");
-    await until(async () => (await call(gateway, "GET", at("feed", "/events?limit=2"))).status === 200, "a large page");
-    await until(() => /disconnecting clients that have stopped reading/.test(gateway.stderr), "the warning");
+    const page = until(async () => (await call(gateway, "GET", at("feed", "/events?limit=2"))).status === 200, "a large page");
+    await advanceUntil(gateway, page, 10);
     assert.ok(!slow.destroyed && !slow.complete);
     await assertPeak(t, gateway, limit / 2);
   });

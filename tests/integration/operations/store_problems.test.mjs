@@ -2,8 +2,8 @@
 // builds: release
 // load: idle
 //
-// The status lists work that keeps failing or waiting, until that work succeeds again. These tests need real time, because
-// only a failure that lasts is a problem.
+// The status lists work that keeps failing or waiting, until that work succeeds again. Only a failure that lasts is a problem.
+// Most tests need real time, because the database's own timeouts cause the failures.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -18,6 +18,7 @@ import { metric } from "../../support/metrics.mjs";
 import { PostgresServer, SqlSession, usesPostgres } from "../../support/postgres.mjs";
 import { countOf, setRule } from "../../support/retention.mjs";
 import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
+import { startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 
 const post = (gateway, stream, body = "1") => call(gateway, "POST", at(stream, "/events"), { body, fresh: true });
@@ -76,11 +77,10 @@ describe("problems of the store", { concurrency: true }, () => {
   });
 
   test("a client's mistakes are not a problem", async (t) => {
-    const gateway = await startGateway(t);
+    const gateway = await startWithClock(t);
     await publish(gateway, "s", 1);
-    const end = Date.now() + 8000;
 
-    await until(async () => {
+    for (let seconds = 0; seconds <= 8; seconds += 1) {
       const answers = await Promise.all([
         post(gateway, "s", "{"),
         call(gateway, "PUT", at("s", "/consumers/c"), { body: '{"offset":99}' }),
@@ -89,8 +89,8 @@ describe("problems of the store", { concurrency: true }, () => {
       ]);
       for (const { status } of answers) assert.ok(status >= 400 && status < 500, `status ${status}`);
       assert.deepEqual(await problemsOf(gateway), []);
-      return Date.now() > end;
-    }, "the time after which failures are listed");
+      await gateway.advance(1);
+    }
   });
 
   if (!usesPostgres) return;

@@ -1,7 +1,7 @@
 // engines: sqlite postgres
 // builds: broad asan
 //
-// A gateway stops serving events from its caches after another process has trimmed them. The caches expire in real time.
+// A gateway stops serving events from its caches after another process has trimmed them.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -10,6 +10,7 @@ import { at, call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { overHttp } from "../../support/protocol.mjs";
 import { openSse, withSse } from "../../support/sse.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 
 const events = at("chat", "/events");
@@ -30,12 +31,15 @@ async function trimElsewhere(t, gateway, query) {
   await other.stop();
 }
 
-const cachesExpire = (gateway) => until(async () => (await metric(gateway, "streamld_tail_bytes")) === 0, "the expiry of the caches");
+function cachesExpire(gateway) {
+  const expiry = until(async () => (await metric(gateway, "streamld_tail_bytes")) === 0, "the expiry of the caches");
+  return advanceUntil(gateway, expiry, 20);
+}
 
 describe("after another process has deleted an event", { concurrency: true }, () => {
   for (const keepsLatest of [false, true])
     test(`by ${keepsLatest ? "compaction" : "a trim"}, new subscribers do not get it, and connected ones continue`, async (t) => {
-      const gateway = await startGateway(t, { args: ["--shards=1"] });
+      const gateway = await startWithClock(t, { args: ["--shards=1"] });
       const paths = [`${events}?after=0`, `${events}?after=0&key=a`, `${events}?from=latest`, `${pattern}&after=0`];
       const readers = await keepCached(t, gateway, paths);
       for (const text of ["secret", "replacement"]) await publish(gateway, "chat", [text], { query: "?key=a" });
@@ -57,7 +61,7 @@ describe("after another process has deleted an event", { concurrency: true }, ()
     });
 
   test("stalled subscribers of a stream and of a pattern do not get it", async (t) => {
-    const gateway = await startGateway(t, { args: ["--shards=1"] });
+    const gateway = await startWithClock(t, { args: ["--shards=1"] });
     const paths = [`${events}?after=0`, pattern];
     const readers = await keepCached(t, gateway, paths);
     // With HTTP/2, flow control stalls a subscriber independently of the kernel's buffers.

@@ -2,28 +2,30 @@
 // builds: release
 // load: light
 //
-// The gateway warns if another program's read keeps the write-ahead log growing. These tests need real time, because only a
-// read of five seconds counts.
+// The gateway warns if another program's read keeps the write-ahead log growing. Only a read of five seconds counts.
 
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { describe, test } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
-import { startGateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";
 import { SqliteSession } from "../../support/process.mjs";
 import { listedProblem, problemsOf, untilHealthy } from "../../support/status.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 
 const mebibyte = 2 ** 20;
 const beginRead = "BEGIN; SELECT count(*) FROM sqlite_master;";
 const warnings = (gateway) => gateway.stderr.match(/the write-ahead log has grown.*/g) ?? [];
 const logBytes = (gateway) => statSync(`${gateway.path}-wal`).size;
-const logShrinks = (gateway) => until(() => logBytes(gateway) <= 16 * mebibyte, "the log shrinks");
-const outlastWarningDelay = () => pause(8000);
+const soon = (gateway, condition, what) => advanceUntil(gateway, until(condition, what), 600);
+const logShrinks = (gateway) => soon(gateway, () => logBytes(gateway) <= 16 * mebibyte, "the log shrinks");
+
+async function outlastWarningDelay(gateway) {
+  for (let step = 0; step < 32; step += 1) await gateway.advance(0.25);
+}
 
 async function start(t) {
-  const gateway = await startGateway(t);
+  const gateway = await startWithClock(t);
   const session = new SqliteSession(gateway.path);
   t.after(() => session.kill9());
   await session.run("PRAGMA wal_autocheckpoint = 0;");
@@ -42,14 +44,14 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
     for (const episode of [1, 2]) {
       await session.run(beginRead);
       await publishMebibytes(gateway, 66);
-      await until(() => warnings(gateway).length >= episode, "the warning");
+      await soon(gateway, () => warnings(gateway).length >= episode, "the warning");
       await publishMebibytes(gateway, 20); // This causes more checkpoints.
-      const { severity, description, remedy } = await listedProblem(gateway, "wal-not-shrinking");
+      const { severity, description, remedy } = await advanceUntil(gateway, listedProblem(gateway, "wal-not-shrinking"), 60);
       assert.deepEqual([severity, description], ["warning", "the write-ahead log cannot shrink: another program keeps a read transaction open"]);
       assert.match(remedy, /fuser/);
       await session.run("COMMIT;");
       await logShrinks(gateway);
-      await untilHealthy(gateway);
+      await advanceUntil(gateway, untilHealthy(gateway), 60);
 
       assert.equal(warnings(gateway).length, episode);
     }
@@ -61,7 +63,7 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
 
     await session.run(beginRead);
     await publishMebibytes(gateway, 20);
-    await outlastWarningDelay();
+    await outlastWarningDelay(gateway);
 
     assert.deepEqual([warnings(gateway), await problemsOf(gateway)], [[], []]);
   });
@@ -70,7 +72,7 @@ describe("the warning about a growing write-ahead log", { concurrency: true }, (
     const { gateway, session } = await start(t);
 
     await session.run(`CREATE TABLE large AS SELECT zeroblob(${70 * mebibyte}); BEGIN IMMEDIATE; INSERT INTO large SELECT * FROM large;`);
-    await outlastWarningDelay();
+    await outlastWarningDelay(gateway);
     assert.ok(logBytes(gateway) > 64 * mebibyte);
     await session.run("COMMIT;");
     await logShrinks(gateway);
