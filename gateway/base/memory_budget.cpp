@@ -12,9 +12,7 @@ namespace streamld {
 
 namespace {
 
-constexpr std::chrono::milliseconds overdraft_turn{100};
 constexpr std::chrono::seconds long_memory_wait{1};
-constexpr std::size_t short_batch_bytes_max = std::size_t{512} << 10U;
 
 constexpr std::size_t account_of(memory_use use) noexcept {
     return static_cast<std::size_t>(use);
@@ -61,11 +59,6 @@ std::size_t memory_budget::total() const noexcept {
            accounts_[account_of(response)].used;
 }
 
-std::size_t memory_budget::capacity_for(memory_use use) const noexcept {
-    if (use == memory_use::window) return capacity / 4;
-    return capacity - std::min(total() - accounts_[account_of(use)].used, capacity / 4 * 3);
-}
-
 /// Wakes the first waiter of each use, which wakes the next one when it leaves.
 void memory_budget::wake_waiters() noexcept {
     for (const account& each : accounts_) {
@@ -78,43 +71,38 @@ void memory_budget::wake_waiters() noexcept {
     }
 }
 
+overdraft_state memory_charge::overdraft_in(
+    const memory_budget::account& account, memory_budget::clock::time_point now
+) const noexcept {
+    using enum overdraft_state;
+    if (account.overdraft == 0) return free;
+    if (account.overdraft == overdraft_) return own;
+    return now - account.overdraft_since >= overdraft_turn ? turn_over : taken;
+}
+
 bool memory_charge::try_take(memory_demand demand, const memory_budget::waiter* own) noexcept {
-    using enum memory_use;
+    const auto now = memory_budget::clock::now();
     const std::lock_guard lock(budget_->mutex_);
     memory_budget::account& account = budget_->accounts_[account_of(demand.use)];
-    const auto take = [&] {
-        set_locked(demand.use, demand.bytes);
-        return true;
+    const memory_state state{
+        .capacity = budget_->capacity,
+        .total = budget_->total(),
+        .total_max = budget_->total_max_,
+        .is_alone = budget_->total() == bytes_,
+        .used = account.used,
+        .held = use_ == demand.use ? bytes_ : 0,
+        .is_next = account.waiters.empty() || account.waiters.front().get() == own,
+        .overdraft = overdraft_in(account, now),
+        .overdraft_bytes = account.overdraft_bytes,
     };
-    const std::size_t held = use_ == demand.use ? bytes_ : 0;
-    const bool is_alone = demand.use != window && budget_->total() == bytes_;
-    if (demand.bytes + demand.copies <= held || is_alone) return take();
-    const std::size_t growth = demand.bytes + demand.copies - held;
-    if (demand.use != small_request &&
-        std::cmp_greater(budget_->total() + growth, budget_->total_max_))
-        return false;
-    if (account.used == held || (overdraft_ != 0 && overdraft_ == account.overdraft)) return take();
-    if (demand.use == response && demand.bytes <= small_bytes_max) return take();
-
-    const bool has_begun = demand.use == large_request || held > small_bytes_max;
-    const bool is_next = account.waiters.empty() || account.waiters.front().get() == own;
-    const std::size_t capacity = budget_->capacity_for(demand.use);
-    if (account.used + growth <= capacity) return (is_next || has_begun) && take();
-    const std::size_t extended = capacity + budget_->capacity / 8;
-    const bool is_short = demand.use == large_request && demand.bytes <= short_batch_bytes_max;
-    if (is_short && account.used >= extended &&
-        account.used - account.overdraft_bytes + growth <= extended)
-        return take();
-    if (!is_next || !has_begun) return false;
-
-    const auto now = memory_budget::clock::now();
-    const bool may_take_over =
-        now - account.overdraft_since >= overdraft_turn && account.used < extended;
-    if (account.overdraft != 0 && !may_take_over) return false;
-    take();
-    account.overdraft = overdraft_ = ++budget_->overdrafts_;
-    account.overdraft_since = now;
-    account.overdraft_bytes = bytes_;
+    const memory_verdict verdict = decide_memory(demand, state);
+    if (!is_granted(verdict)) return false;
+    set_locked(demand.use, demand.bytes);
+    if (verdict == memory_verdict::takes_overdraft) {
+        account.overdraft = overdraft_ = ++budget_->overdrafts_;
+        account.overdraft_since = now;
+        account.overdraft_bytes = bytes_;
+    }
     return true;
 }
 

@@ -1,12 +1,9 @@
 #pragma once
 // Counts the bytes that requests and readers hold, and pauses those that would hold too many. See
 // docs/operations/scaling.md. Any thread can use a budget, but a charge belongs to one thread.
-//
-//  - The uses share one capacity. Each can always have a quarter of it, so none blocks another.
-//  - Paused requests keep what they have, and could wait for each other. One large request and one
-//    response that has begun therefore get an overdraft: they may exceed the capacity to finish.
-//  - If its holder is slow, the next waiter takes the overdraft over, unless much of it is used.
-//    Even then, a further eighth of the capacity serves short batches.
+// base/memory_rules.hpp decides which demands are granted.
+
+#include "base/memory_rules.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -23,16 +20,6 @@
 #include <utility>
 
 namespace streamld {
-
-/// A body or response of up to this size does not wait for larger ones.
-inline constexpr std::size_t small_bytes_max = std::size_t{64} * 1024;
-
-/// A `window` is what an HTTP/2 client may still send. Windows have a quarter of their own.
-enum class memory_use : std::uint8_t { small_request, large_request, response, window };
-
-[[nodiscard]] constexpr memory_use use_of_request(std::size_t bytes) noexcept {
-    return bytes > small_bytes_max ? memory_use::large_request : memory_use::small_request;
-}
 
 class memory_budget {
 public:
@@ -77,7 +64,6 @@ private:
     };
 
     [[nodiscard]] std::size_t total() const noexcept;
-    [[nodiscard]] std::size_t capacity_for(memory_use use) const noexcept;
     void wake_waiters() noexcept;
 
     const std::function<void()> report_long_wait_;
@@ -85,13 +71,6 @@ private:
     std::array<account, 4> accounts_;
     std::uint64_t overdrafts_ = 0;
     std::int64_t total_max_ = std::numeric_limits<std::int64_t>::max();
-};
-
-/// What a charge is about to hold. There must also be room for its short-lived `copies`.
-struct memory_demand {
-    memory_use use = memory_use::response;
-    std::size_t bytes = 0;
-    std::size_t copies = 0;
 };
 
 /// The bytes of one request, message or batch. Without a budget, it counts nothing and never waits.
@@ -134,6 +113,9 @@ public:
 
 private:
     [[nodiscard]] bool try_take(memory_demand demand, const memory_budget::waiter* own) noexcept;
+    [[nodiscard]] overdraft_state overdraft_in(
+        const memory_budget::account& account, memory_budget::clock::time_point now
+    ) const noexcept;
     void set_locked(memory_use use, std::size_t bytes) noexcept;
 
     memory_budget* budget_;

@@ -2,10 +2,8 @@
 
 #include "base/log.hpp"
 #include "metrics/metric_writer.hpp"
-#include "server/memory_limit.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace streamld::app {
 
@@ -48,27 +46,25 @@ memory_watch::memory_watch(
 void memory_watch::poll(clock::time_point now) {
     if (now - trimmed_at_ >= 15s) trim(now);
     if (budget_ == nullptr) return;
-    auto usage = measure_memory(groups_);
+    const auto usage = measure_memory(groups_);
     if (!usage) return; // A process without a free descriptor cannot measure.
-    const auto above = [&](std::int64_t percent) {
-        return usage->process + usage->sockets - usage->limit / 100 * percent;
+    memory_sample sample{
+        .usage = *usage,
+        .has_long_wait = budget_->has_long_wait(),
+        .capacity = budget_->capacity,
+        .response_bytes = budget_->used(memory_use::response),
     };
-    const bool has_long_wait = budget_->has_long_wait();
-    // Freed memory must not count against anyone, but a trim blocks the threads that allocate.
-    const bool has_grown = usage->process > trimmed_bytes_ + usage->limit / 16;
-    const bool is_due = (has_long_wait || above(80) > 0) && now - trimmed_at_ >= 500ms;
-    if (above(50) > 0 && (has_grown || is_due)) {
+    if (needs_trim(sample, trimmed_bytes_, now - trimmed_at_)) {
         trim(now);
-        usage = measure_memory(groups_).value_or(*usage);
-        trimmed_bytes_ = usage->process;
+        sample.usage = measure_memory(groups_).value_or(*usage);
+        trimmed_bytes_ = sample.usage.process;
     }
-    trimmed_bytes_ = std::min(trimmed_bytes_, usage->process);
-    budget_->set_free_bytes(-above(85));
-    budget_->paces_sends = usage->sockets > usage->limit / (above(70) > 0 ? 64 : 8);
-    const bool do_readers_block =
-        has_long_wait && budget_->used(memory_use::response) > budget_->capacity / 4;
-    evict_stalled(do_readers_block || above(80) > 0, above(90) > 0, now);
-    refuse_readers(above(90) > 0);
+    trimmed_bytes_ = std::min(trimmed_bytes_, sample.usage.process);
+    const memory_actions actions = choose_actions(sample);
+    budget_->set_free_bytes(actions.free_bytes);
+    budget_->paces_sends = actions.paces_sends;
+    evict_stalled(actions.evicts, now);
+    refuse_readers(actions.refuses_readers);
 }
 
 /// glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
@@ -77,15 +73,11 @@ void memory_watch::trim(clock::time_point now) {
     trimmed_at_ = now;
 }
 
-/// While memory stays short, the write timeout keeps halving, so the longest stalls end first. TCP
-/// reports the progress of a slow reader only in large steps, which can be ten seconds apart.
-void memory_watch::evict_stalled(bool is_needed, bool is_urgent, clock::time_point now) {
+void memory_watch::evict_stalled(eviction evicts, clock::time_point now) {
+    const bool is_needed = evicts != eviction::none;
     if (!is_needed) relaxed_at_ = now;
-    const auto halved = 60s * std::exp2((relaxed_at_ - now) / (is_urgent ? 0.1s : 0.5s));
-    const auto timeout = std::max<clock::duration>(
-        std::chrono::duration_cast<clock::duration>(halved), is_urgent ? 2s : 15s
-    );
-    budget_->evicts_stalled_since = is_needed ? now - timeout : clock::time_point::min();
+    budget_->evicts_stalled_since =
+        is_needed ? now - stall_timeout(evicts, now - relaxed_at_) : clock::time_point::min();
     const clock::time_point last = budget_->evicted_at;
     if (std::exchange(logged_eviction_, last) != last)
         eviction_warning_.happened(

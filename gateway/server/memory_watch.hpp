@@ -7,6 +7,7 @@
 #include "base/periodic_task.hpp"
 #include "config/control_groups.hpp"
 #include "net/connection_gate.hpp"
+#include "server/memory_pressure.hpp"
 
 namespace streamld::app {
 
@@ -31,7 +32,7 @@ private:
     boost::asio::awaitable<void> run_round() { co_return poll(clock::now()); }
 
     void trim(clock::time_point now);
-    void evict_stalled(bool is_needed, bool is_urgent, clock::time_point now);
+    void evict_stalled(eviction evicts, clock::time_point now);
     void refuse_readers(bool is_short);
 
     net::connection_gate& gate_;
