@@ -61,18 +61,19 @@ bool is_publish_attempt(const exchange& request) {
 
 /// Monitoring and the dashboard's files do not depend on the memory budget. The margin is for the
 /// fields around events that were too few to count.
-bool is_counted_response(const route& row, const net::response& answer) {
-    return answer.body.size() > 2 * small_bytes_max && row.method == "GET" &&
+bool is_uncounted_response(const exchange& request, const route& row, const net::response& answer) {
+    const memory_charge& memory = request.http->memory();
+    return memory.counts(answer.body.size() / 2) && memory.bytes() == 0 && row.method == "GET" &&
            row.needed != auth::right::public_ && row.needed != auth::right::monitor;
 }
 
 [[gnu::noinline]] boost::asio::awaitable<bool>
-retry_with_memory(exchange& request, std::size_t bytes);
+retry_with_memory(exchange& request, memory_demand demand);
 
 /// From the head that was read to its answer. True: go on with the next head.
 [[gnu::flatten]] boost::asio::awaitable<bool> answer_request(exchange& request) {
     auth::pending_fetch fetch;
-    std::size_t missing_bytes = 0;
+    memory_demand missing;
     try {
         auto admitted = admit(request);
         if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
@@ -80,8 +81,7 @@ retry_with_memory(exchange& request, std::size_t bytes);
         if (request.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
         auto answer = co_await admitted.row->answer(request);
-        if (answer && is_counted_response(*admitted.row, *answer) &&
-            request.http->memory().bytes() == 0)
+        if (answer && request.http && is_uncounted_response(request, *admitted.row, *answer))
             require_response_memory(request, answer->body.size());
         // An outage may have delayed the read.
         if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
@@ -91,20 +91,19 @@ retry_with_memory(exchange& request, std::size_t bytes);
     } catch (const keys_pending& pending) {
         fetch = pending.fetch;
     } catch (const memory_needed& needed) {
-        missing_bytes = needed.bytes;
+        missing = needed.demand;
     } catch (...) {
         co_return send_response(request, answer_to(request, std::current_exception()));
     }
-    if (missing_bytes > 0) co_return co_await retry_with_memory(request, missing_bytes);
+    if (missing.bytes > 0) co_return co_await retry_with_memory(request, missing);
     co_await wait_for_keys(request.shard, std::move(fetch));
     request.has_waited_for_keys = true;
     request.common_headers.clear();
     co_return co_await answer_request(request);
 }
 
-boost::asio::awaitable<bool> retry_with_memory(exchange& request, std::size_t bytes) {
+boost::asio::awaitable<bool> retry_with_memory(exchange& request, memory_demand demand) {
     request.http->memory().release(); // Waiters that hold memory could block each other.
-    const memory_demand demand{memory_use::response, bytes};
     const bool has_memory = co_await request.http->hold_memory(demand);
     if (!has_memory) co_return send_response(request, memory_refusal(request).to_response());
     request.common_headers.clear();

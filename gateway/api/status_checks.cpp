@@ -212,6 +212,19 @@ status_problem slow_store_problem() {
 
 void add_memory_problem(status_problems& found, const shared_limits& limits) {
     const auto recently = std::chrono::steady_clock::now() - std::chrono::minutes(1);
+    if (limits.memory == nullptr && limits.has_memory_limit && limits.has_memory_limit())
+        found.push_back({
+            .type = "memory-limit-ignored",
+            .description =
+                "the gateway got a memory limit after it started, so it can exceed that limit",
+            .remedy = "restart the gateway",
+        });
+    if (limits.gate.is_short_of_memory())
+        found.push_back({
+            .type = "memory-short",
+            .description = "memory is nearly exhausted, so new readers are refused",
+            .remedy = "raise the container's memory limit",
+        });
     if (limits.memory != nullptr && limits.memory->evicted_at.load() >= recently)
         found.push_back({
             .type = "stalled-readers-disconnected",

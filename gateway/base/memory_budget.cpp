@@ -33,6 +33,11 @@ std::size_t memory_budget::used(memory_use use) const {
     return accounts_[account_of(use)].used;
 }
 
+std::size_t memory_budget::used_by_small_holders() const {
+    const std::lock_guard lock(mutex_);
+    return small_holder_bytes_;
+}
+
 std::size_t memory_budget::spare_bytes() const {
     const std::lock_guard lock(mutex_);
     const auto most =
@@ -54,9 +59,10 @@ void memory_budget::set_free_bytes(std::int64_t bytes) {
 }
 
 std::size_t memory_budget::total() const noexcept {
-    using enum memory_use;
-    return accounts_[account_of(small_request)].used + accounts_[account_of(large_request)].used +
-           accounts_[account_of(response)].used;
+    std::size_t bytes = 0;
+    for (std::size_t index = 0; shares_capacity(static_cast<memory_use>(index)); ++index)
+        bytes += accounts_[index].used;
+    return bytes;
 }
 
 /// Wakes the first waiter of each use, which wakes the next one when it leaves.
@@ -84,11 +90,12 @@ bool memory_charge::try_take(memory_demand demand, const memory_budget::waiter* 
     const auto now = memory_budget::clock::now();
     const std::lock_guard lock(budget_->mutex_);
     memory_budget::account& account = budget_->accounts_[account_of(demand.use)];
+    const std::size_t total = budget_->total();
     const memory_state state{
         .capacity = budget_->capacity,
-        .total = budget_->total(),
+        .total = total,
         .total_max = budget_->total_max_,
-        .is_alone = budget_->total() == bytes_,
+        .is_alone = total == bytes_,
         .used = account.used,
         .held = use_ == demand.use ? bytes_ : 0,
         .is_next = account.waiters.empty() || account.waiters.front().get() == own,
@@ -108,11 +115,19 @@ bool memory_charge::try_take(memory_demand demand, const memory_budget::waiter* 
 
 boost::asio::awaitable<bool> memory_charge::hold(memory_demand demand, wait_limit gives_up) {
     if (try_hold(demand)) co_return true;
+    // Work that turns out to be large must not keep the share of small work while it waits.
+    const std::size_t outgrown = is_small(use_) && !is_small(demand.use) ? bytes_ : 0;
+    memory_charge paused(budget_);
+    const std::size_t kept = outgrown + demand.kept;
+    cannot_pause_ = counts(kept) && !paused.try_hold({memory_use::paused, kept});
+    if (cannot_pause_) co_return false;
+    if (outgrown > 0) release();
     const auto loop = co_await boost::asio::this_coro::executor;
     const auto own = std::make_shared<memory_budget::waiter>(loop);
     auto& waiters = budget_->accounts_[account_of(demand.use)].waiters;
     // Work that has begun must not wait for work that cannot start until it has ended.
-    const bool goes_first = demand.use != memory_use::large_request && bytes_ > small_bytes_max;
+    const bool goes_first =
+        demand.use != memory_use::large_request && use_ == demand.use && has_begun(use_, bytes_);
     std::unique_lock lock(budget_->mutex_);
     const auto place = waiters.insert(goes_first ? waiters.begin() : waiters.end(), own);
     lock.unlock();
@@ -123,7 +138,9 @@ boost::asio::awaitable<bool> memory_charge::hold(memory_demand demand, wait_limi
     };
     for (auto report = budget_->report_long_wait_; !try_take(demand, own.get());) {
         const auto waited = memory_budget::clock::now() - own->since;
-        if (gives_up(waited)) co_return false;
+        // The kernel may have received the kept input only now.
+        cannot_pause_ = counts(kept) && !paused.try_hold({memory_use::paused, kept, 1});
+        if (cannot_pause_ || gives_up(waited)) co_return false;
         if (report && waited >= long_memory_wait) std::exchange(report, nullptr)();
         own->timer.expires_after(overdraft_turn);
         co_await own->timer.async_wait(nothrow);
@@ -143,6 +160,14 @@ void memory_charge::set_locked(memory_use use, std::size_t bytes) noexcept {
     if (overdraft_ != 0 && before.overdraft == overdraft_)
         before.overdraft_bytes = has_ended ? 0 : bytes;
     if (has_ended && before.overdraft == std::exchange(overdraft_, 0)) before.overdraft = 0;
+    const auto small_holding = [this](memory_use of, std::size_t held) {
+        const bool is_response = of == memory_use::response || of == memory_use::small_page;
+        return is_response && held < budget_->large_holder_bytes ? held : 0;
+    };
+    budget_->small_holder_bytes_ += small_holding(use, bytes) - small_holding(use_, bytes_);
+    // Paused input is not part of the total, so it reduces what the last measurement allowed.
+    if (use_ == memory_use::paused) budget_->total_max_ += static_cast<std::int64_t>(bytes_);
+    if (use == memory_use::paused) budget_->total_max_ -= static_cast<std::int64_t>(bytes);
     before.used -= bytes_;
     budget_->accounts_[account_of(use)].used += bytes;
     if (bytes_ > 0 && (has_ended || bytes < bytes_)) budget_->wake_waiters();

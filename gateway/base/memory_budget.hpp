@@ -7,6 +7,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -25,14 +26,22 @@ class memory_budget {
 public:
     using clock = std::chrono::steady_clock;
 
-    /// An HTTP request may pause for `longest_pause`. `report` is called when a pause has lasted a
-    /// second.
+    /// An HTTP request may pause for `longest_pause`. A buffer of up to `exempt` bytes does not
+    /// count. `report` is called when a pause has lasted a second.
     memory_budget(
-        std::size_t bytes, clock::duration longest_pause, std::function<void()> report = {}
+        std::size_t bytes,
+        clock::duration longest_pause,
+        std::size_t exempt = uncounted_bytes_max,
+        std::function<void()> report = {}
     )
-        : capacity(bytes), patience(longest_pause), report_long_wait_(std::move(report)) {}
+        : capacity(bytes), patience(longest_pause), exempt_bytes(exempt),
+          large_holder_bytes(std::max(4 * small_bytes_max, bytes / 128)),
+          report_long_wait_(std::move(report)) {}
 
     [[nodiscard]] std::size_t used(memory_use use) const;
+
+    /// The part of the responses that belongs to charges of less than large_holder_bytes.
+    [[nodiscard]] std::size_t used_by_small_holders() const;
 
     /// What a response may take only to be faster. It leaves most of the budget to the others.
     [[nodiscard]] std::size_t spare_bytes() const;
@@ -43,12 +52,15 @@ public:
     /// Sets how much the process can still grow, by measurement. It also limits the overdrafts.
     void set_free_bytes(std::int64_t bytes);
 
-    const std::size_t capacity;
+    std::atomic<std::size_t> capacity; // It follows the memory limit.
     const clock::duration patience;
+    const std::size_t exempt_bytes;
+    const std::size_t large_holder_bytes; // Disconnecting a reader that holds less frees little.
 
-    // The memory watch sets these two for the connections, which set the third.
+    // The memory watch sets these for the connections, which set the last one.
     std::atomic<bool> paces_sends{false}; // Sockets must keep little unsent data.
     std::atomic<clock::time_point> evicts_stalled_since{clock::time_point::min()};
+    std::atomic<bool> evicts_small_holders{false};
     std::atomic<clock::time_point> evicted_at{clock::time_point::min()};
 
 private:
@@ -68,7 +80,8 @@ private:
 
     const std::function<void()> report_long_wait_;
     mutable std::mutex mutex_;
-    std::array<account, 4> accounts_;
+    std::array<account, 7> accounts_;
+    std::size_t small_holder_bytes_ = 0;
     std::uint64_t overdrafts_ = 0;
     std::int64_t total_max_ = std::numeric_limits<std::int64_t>::max();
 };
@@ -94,13 +107,24 @@ public:
 
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
+    [[nodiscard]] memory_use use() const noexcept { return use_; }
+
+    /// True if a buffer of this size must be counted.
+    [[nodiscard]] bool counts(std::size_t bytes) const noexcept {
+        return budget_ != nullptr && bytes > budget_->exempt_bytes;
+    }
+
     /// Counts the demand in place of what it has counted so far, if there is room.
     [[nodiscard]] bool try_hold(memory_demand demand) noexcept {
         return budget_ == nullptr || try_take(demand, nullptr);
     }
 
-    /// The same, but waits for room. Returns false if `gives_up` first.
+    /// The same, but waits for room. Returns false if `gives_up` first, or if it cannot_pause().
     boost::asio::awaitable<bool> hold(memory_demand demand, wait_limit gives_up);
+
+    /// True if the last hold() failed because there was no memory for what the request keeps
+    /// during a pause. The request must then end.
+    [[nodiscard]] bool cannot_pause() const noexcept { return cannot_pause_; }
 
     /// These count bytes that already exist, even if there is no room.
     void set(memory_use use, std::size_t bytes) noexcept;
@@ -122,6 +146,7 @@ private:
     std::size_t bytes_ = 0;
     std::uint64_t overdraft_ = 0;
     memory_use use_ = memory_use::small_request;
+    bool cannot_pause_ = false;
 };
 
 } // namespace streamld

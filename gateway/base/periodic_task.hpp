@@ -38,6 +38,9 @@ public:
     /// Starts the next round as soon as the current one has ended.
     void wake();
 
+    /// Takes effect when the next round starts.
+    void set_interval(clock::duration interval) noexcept { options_.interval = interval; }
+
     /// No further round starts.
     void stop() override;
 

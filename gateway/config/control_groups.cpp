@@ -41,7 +41,7 @@ std::vector<std::filesystem::path> control_groups::folders_of(std::string_view c
 std::optional<std::uint64_t> memory_limit(const control_groups& groups) {
     std::optional<std::uint64_t> least;
     for (const std::filesystem::path& group : groups.folders_of("memory"))
-        for (const char* const name : {"memory.max", "memory.limit_in_bytes"}) {
+        for (const char* const name : {"memory.high", "memory.max", "memory.limit_in_bytes"}) {
             std::uint64_t limit = 0; // Without a limit, v2 has `max`, and v1 has about 2^63.
             if (std::ifstream{group / name} >> limit && limit < std::uint64_t{1} << 60)
                 least = std::min(limit, least.value_or(limit));

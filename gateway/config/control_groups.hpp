@@ -20,7 +20,8 @@ struct control_groups {
     [[nodiscard]] std::vector<std::filesystem::path> folders_of(std::string_view controller) const;
 };
 
-/// The lowest memory limit of these groups in bytes, if there is one.
+/// The lowest memory limit of these groups in bytes, if there is one. `memory.high` counts too,
+/// because the kernel throttles a process above it.
 [[nodiscard]] std::optional<std::uint64_t> memory_limit(const control_groups& groups);
 
 } // namespace streamld::app

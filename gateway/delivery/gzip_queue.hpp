@@ -26,6 +26,8 @@ public:
 
     [[nodiscard]] bool has_full_slice() const noexcept { return queued_bytes_ >= slice_bytes; }
 
+    [[nodiscard]] std::size_t queued_bytes() const noexcept { return queued_bytes_; }
+
     /// Waits for the queued input, and ends the output. Without this call, the output lacks the
     /// gzip trailer, so a client can tell that it is incomplete.
     boost::asio::awaitable<void> finish();

@@ -2,6 +2,7 @@
 // A stream_writer that compresses into another one. It is ready only while that writer is, so a
 // slow client pauses its subscription just as it does without compression. Single thread.
 
+#include "base/memory_budget.hpp"
 #include "delivery/gzip_queue.hpp"
 #include "net/stream_writer.hpp"
 
@@ -12,8 +13,8 @@ namespace streamld {
 
 class gzip_writer final : public net::stream_writer {
 public:
-    /// `out` must outlive this writer.
-    gzip_writer(turn& shard_turn, net::stream_writer& out);
+    /// `out` must outlive this writer. The budget counts the compressed bytes until they are sent.
+    gzip_writer(turn& shard_turn, net::stream_writer& out, memory_budget* budget = nullptr);
 
     void push(net::piece whole) override { queue_.push(std::move(whole)); }
 
@@ -39,6 +40,7 @@ private:
     void write_compressed(std::string_view bytes);
 
     net::stream_writer& out_;
+    memory_budget* budget_;
     gzip_queue queue_;
     std::vector<wakeup*> watchers_;
 };

@@ -54,7 +54,7 @@ reader_memory::hold_batch(block_owner block, std::size_t bytes, bool is_cached) 
 }
 
 bool reader_memory::hold_page(std::size_t bytes) noexcept {
-    if (bytes > small_bytes_max && !page_->try_hold({memory_use::response, bytes}))
+    if (page_->counts(bytes) && !page_->try_hold({use_of_page(bytes), bytes}))
         refused_bytes_ = bytes;
     return !must_wait();
 }
@@ -63,7 +63,7 @@ void reader_memory::settle() noexcept {
     next_batch_.release();
     if (page_ == nullptr) return;
     const std::size_t bytes = sink_.output().bytes;
-    page_->set(memory_use::response, bytes > small_bytes_max ? bytes : 0);
+    page_->set(use_of_page(bytes), page_->counts(bytes) ? bytes : 0);
 }
 
 /// The batch counts while it is read again. Otherwise, all waiters would read for the same room.
@@ -73,7 +73,8 @@ boost::asio::awaitable<void> reader_memory::wait(std::function<bool()> is_stoppe
     const duration patience =
         page_ != nullptr ? charge.budget()->patience : duration(hub_.limits().outage_patience);
     const auto gives_up = [&](duration waited) { return waited >= patience || is_stopped(); };
-    const memory_demand demand{memory_use::response, refused_bytes_};
+    const memory_use use = page_ != nullptr ? use_of_page(refused_bytes_) : memory_use::response;
+    const memory_demand demand{use, refused_bytes_};
     const bool has_room = co_await charge.hold(demand, gives_up);
     if (has_room) forget_refusal();
 }

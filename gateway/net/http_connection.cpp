@@ -102,17 +102,18 @@ asio::awaitable<bool> http_connection::settle() {
         waits_since_ + (is_last ? limits().last_request_timeout : limits().idle_timeout)
     );
     std::size_t looked_at = 0;
+    const std::size_t bytes_max = link_->read_size(head_read_bytes, 0);
     for (;;) {
         const std::optional<head_state> found = look_for_head(looked_at);
         if (found) co_return *found;
         looked_at = input_.size();
         wire::received outcome{};
         if (is_secure() || link_->has_timed_out()) {
-            outcome = co_await link_->receive(input_, head_read_bytes);
+            outcome = co_await link_->receive(input_, bytes_max);
         } else {
-            auto reading = link_->begin_read(input_, head_read_bytes);
+            auto reading = link_->begin_read(input_, bytes_max);
             const auto result = co_await std::move(reading);
-            outcome = link_->end_read(input_, head_read_bytes, result);
+            outcome = link_->end_read(input_, bytes_max, result);
         }
         if (outcome == wire::received::more) continue;
         const bool is_slow = outcome == wire::received::timed_out && phase_ == phase::in_head;
@@ -227,13 +228,22 @@ http_connection::read_body_part(std::string& into, std::chrono::milliseconds wai
         send_continue();
     }
     if (input_.empty()) {
+        const std::size_t arrived = memory_.budget() != nullptr ? link_->available() : 0;
+        if (memory_.counts(arrived)) {
+            memory_demand demand = part_demand(arrived);
+            demand.kept = wire::kept_input(arrived < scratch::bytes ? arrived : SIZE_MAX);
+            const bool has_memory = co_await hold_memory(demand);
+            if (!has_memory) co_return part_without_memory();
+        }
         link_->set_deadline_in(wait);
-        const auto outcome = co_await link_->receive(input_, scratch::bytes);
+        const auto outcome =
+            co_await link_->receive(input_, link_->read_size(scratch::bytes, arrived));
         link_->clear_deadline();
         if (outcome == wire::received::left || link_->out.is_closed()) co_return body_part::broken;
     }
     const body_part state = take_body_part(into);
     has_read_body_ = state == body_part::last;
+    free_empty_input();
     co_return state;
 }
 
@@ -253,24 +263,34 @@ body_part http_connection::take_body_part(std::string& into) {
     return progress == chunked_decoder::progress::done ? body_part::last : body_part::broken;
 }
 
-/// Returns `ready` if more has arrived.
+/// The budget does not count this buffer, so it must not stay large.
+void http_connection::free_empty_input() {
+    if (input_.empty() && memory_.counts(input_.capacity())) free_text(input_);
+}
+
+/// Returns `ready` if more has arrived. The budget counts the bytes while the kernel still has
+/// them.
 asio::awaitable<body_state>
 http_connection::receive_body(std::string& into, std::size_t bytes_max) {
-    if (memory_.budget() != nullptr && heard_->body.size() >= small_bytes_max) {
-        const memory_demand demand = body_demand();
+    const std::size_t size = heard_->body.size();
+    const std::size_t arrived =
+        memory_.budget() != nullptr ? std::min(link_->available(), bytes_max) : 0;
+    if (memory_.counts(size + arrived)) {
+        memory_demand demand = body_demand(size + arrived);
+        demand.kept = wire::kept_input(heard_->head.content_length ? bytes_max : SIZE_MAX);
         const auto paused_at = wire::clock::now();
         const bool has_memory = co_await hold_memory(demand);
         if (!has_memory) co_return body_state::no_memory;
         body_end_ += wire::clock::now() - paused_at;
         // This avoids copies, and the pages take no memory until they are written.
-        heard_->body.reserve(heard_->head.content_length.value_or(0));
+        if (size >= small_bytes_max) heard_->body.reserve(heard_->head.content_length.value_or(0));
     }
     const auto now = wire::clock::now();
     if (now >= body_end_) co_return body_state::timed_out;
     // What was there when the time of the last wait was over may have come long before.
     const auto heard_at = link_->has_timed_out() ? now - link_->silence() : now;
     link_->set_deadline(std::min(heard_at + limits().body_timeout, body_end_));
-    const auto outcome = co_await link_->receive(into, bytes_max);
+    const auto outcome = co_await link_->receive(into, link_->read_size(bytes_max, arrived));
     if (outcome == wire::received::timed_out) co_return body_state::timed_out;
     co_return outcome == wire::received::left ? body_state::cut : body_state::ready;
 }
@@ -284,7 +304,7 @@ asio::awaitable<body_state> http_connection::read_sized_body(std::size_t bytes) 
     bool is_in_pieces = bytes - heard_->body.size() > packet_bytes;
     while (heard_->body.size() < bytes && outcome == body_state::ready) {
         const std::size_t missing = bytes - heard_->body.size();
-        if (is_in_pieces) link_->wait_for(missing);
+        if (is_in_pieces) link_->wait_for(link_->read_size(missing, 0));
         outcome = co_await receive_body(heard_->body, missing);
         is_in_pieces |= heard_->body.size() < bytes;
     }
@@ -298,6 +318,7 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
         std::string_view rest = input_;
         const auto progress = decoder.feed(rest, heard_->body, bytes_max);
         input_.erase(0, input_.size() - rest.size());
+        free_empty_input();
         if (progress == chunked_decoder::progress::done) co_return body_state::ready;
         if (progress == chunked_decoder::progress::malformed) co_return body_state::malformed;
         if (progress == chunked_decoder::progress::too_large) co_return body_state::too_large;
@@ -328,12 +349,16 @@ bool http_connection::can_keep_alive() {
     const bool is_length_known = !is_head || !answer.body.empty();
     if (may_have_body(answer.status) && is_length_known)
         framing.content_length = answer.body.size();
-    std::string text = response_head(answer, framing, has_body ? answer.body : std::string_view());
+    const bool is_counted = has_body && memory_.counts(answer.body.size());
+    const std::string_view copied = has_body && !is_counted ? answer.body : std::string_view();
+    std::string text = response_head(answer, framing, copied);
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
-    const bool is_counted = memory_.bytes() > 0;
-    if (is_counted) free_text(heard_->body);
-    link_->out.push(is_counted ? counted_response(std::move(text)) : make_piece(std::move(text)));
+    link_->out.push(make_piece(std::move(text)));
+    if (memory_.bytes() > 0) free_text(heard_->body);
+    shared_bodies& bodies = link_->context.shard_sender.bodies();
+    if (is_counted) link_->out.push(bodies.share(std::move(answer.body), memory_));
+    memory_.release();
     if (framing.keeps_alive) return;
     phase_ = phase::ending;
     waits_since_ = wire::clock::now();

@@ -119,6 +119,7 @@ private:
     boost::asio::awaitable<body_state> read_sized_body(std::size_t bytes);
     boost::asio::awaitable<body_state> read_chunked_body(std::size_t bytes_max);
     boost::asio::awaitable<body_state> receive_body(std::string& into, std::size_t bytes_max);
+    void free_empty_input();
     void send_continue();
     body_part take_body_part(std::string& into);
     void watch_peer();

@@ -14,7 +14,7 @@
 namespace streamld::net {
 
 enum class body_state { ready, too_large, cut, malformed, timed_out, no_memory };
-enum class body_part { more, last, broken };
+enum class body_part { more, last, broken, no_memory };
 
 class http_stream {
 public:
@@ -24,13 +24,14 @@ public:
 
     [[nodiscard]] virtual const request& current() const noexcept = 0;
     /// Reads the whole request body into body(), after sending 100 Continue if that is expected.
-    /// A large body counts in the memory budget as it arrives.
+    /// The body counts in the memory budget as it arrives.
     virtual boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) = 0;
     /// The same without waiting. If it returns false, call read_body().
     [[nodiscard]] virtual bool take_arrived_body(std::size_t bytes_max) = 0;
     [[nodiscard]] virtual std::string& body() noexcept = 0;
     /// Reads a body of any length and duration, instead of read_body(). Appends what has arrived,
     /// or nothing if `wait` passes first. Even with `broken`, the appended bytes are valid.
+    /// memory() then counts them in addition.
     virtual boost::asio::awaitable<body_part>
     read_body_part(std::string& into, std::chrono::milliseconds wait) = 0;
 
@@ -84,20 +85,23 @@ public:
     virtual void turn_away() noexcept = 0;
 
 protected:
-    /// A large body counts together with its next read.
-    [[nodiscard]] memory_demand body_demand() noexcept {
-        const std::size_t bytes = body().size();
-        return {memory_use::large_request, bytes >= small_bytes_max ? bytes + small_bytes_max : 0};
+    /// The demand for the first `bytes` of the body. A body with a length is large from its start.
+    [[nodiscard]] memory_demand body_demand(std::size_t bytes) const noexcept {
+        const std::optional<std::uint64_t> length = current().content_length;
+        const bool is_complete = length && bytes >= *length;
+        return {is_complete ? use_of_request(bytes) : use_of_body(length.value_or(bytes)), bytes};
     }
 
-    /// Passes the request's charge to its response, which releases it when it has been sent.
-    [[nodiscard, gnu::noinline]] piece counted_response(std::string text) {
-        memory_.set(memory_use::response, text.size() > small_bytes_max ? text.size() : 0);
-        if (memory_.bytes() == 0) return make_piece(std::move(text));
-        using counted_text = std::pair<std::string, memory_charge>;
-        const auto owner =
-            std::make_shared<const counted_text>(std::move(text), std::move(memory_));
-        return {owner, owner->first};
+    /// The demand for the `arrived` bytes of a body that is read in parts.
+    [[nodiscard]] memory_demand part_demand(std::size_t arrived) const noexcept {
+        const std::size_t bytes = memory_.bytes() + arrived;
+        return {use_of_body(bytes + 1), bytes}; // A full read is usually followed by more.
+    }
+
+    /// The result of read_body_part() after hold_memory() has failed.
+    [[nodiscard]] body_part part_without_memory() {
+        if (out().is_closed()) return body_part::broken;
+        return memory_.cannot_pause() ? body_part::no_memory : body_part::more;
     }
 
     memory_charge memory_;

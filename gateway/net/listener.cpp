@@ -89,6 +89,16 @@ listener::listener(
     listen_on(at);
 }
 
+void listener::limit_initial_window() noexcept {
+    constexpr int buffer_lock = 72; // SO_BUF_LOCK, which older headers lack.
+    const int unlocked = 0;
+    const int bytes = 16 * 1024; // The kernel doubles it, and stops tuning a buffer that was set.
+    const int socket = acceptor_.native_handle();
+    if (::setsockopt(socket, SOL_SOCKET, buffer_lock, &unlocked, sizeof unlocked) != 0) return;
+    ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    ::setsockopt(socket, SOL_SOCKET, buffer_lock, &unlocked, sizeof unlocked);
+}
+
 void listener::listen_on(const tcp::endpoint& at) {
     acceptor_.open(at.protocol());
     acceptor_.set_option(tcp::acceptor::reuse_address(true));

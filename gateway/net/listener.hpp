@@ -42,6 +42,11 @@ public:
         probes& counters
     );
 
+    /// Makes new connections start with a receive buffer of 32 KiB, which the kernel enlarges only
+    /// while the gateway reads. A crowd of uploads could otherwise fill a memory limit with socket
+    /// buffers before the gateway has seen it. Before Linux 5.14, this does nothing.
+    void limit_initial_window() noexcept;
+
     using handler = std::function<void(boost::asio::ip::tcp::socket)>;
 
     /// Accepts until stop(). While the gate has no room new ones wait in the backlog.

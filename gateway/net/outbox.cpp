@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <poll.h>
 #include <string>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -99,6 +100,19 @@ bool outbox::wants_to_send() const noexcept {
     return !is_closed_ && pending_bytes_ > 0 && !waiting_;
 }
 
+bool outbox::prepare_send() {
+    if (!wants_to_send()) return false;
+    if (tls_ == nullptr || !tls_->plan_records(pending_bytes_)) return true;
+    pollfd writable{socket(), POLLOUT, 0};
+    if (::poll(&writable, 1, 0) != 0) return true;
+    wait_for_socket();
+    return false;
+}
+
+bool outbox::sends_alone() const noexcept {
+    return tls_ != nullptr && pending_bytes_ > tls_stream::record_text_max && tls_->has_budget();
+}
+
 std::size_t outbox::gather(std::span<iovec> into) noexcept {
     close_chunk();
     const std::size_t unsent = pieces_.size() - front_;
@@ -127,7 +141,7 @@ void outbox::sent(int outcome) {
 }
 
 void outbox::send_rest() {
-    while (wants_to_send()) {
+    while (prepare_send()) {
         const ssize_t outcome = send_once();
         const int failure = errno;
         if (outcome > 0) sender_.shard_probes().bytes_sent(static_cast<std::size_t>(outcome));
@@ -206,6 +220,7 @@ void outbox::release_pieces() noexcept {
 
 [[gnu::noinline]] void outbox::wait_for_socket() {
     is_blocked_ = true;
+    if (tls_ != nullptr) tls_->count_unsent();
     waiting_ = std::make_shared<outbox*>(this);
     socket_.async_wait(
         asio::ip::tcp::socket::wait_write,

@@ -55,6 +55,11 @@ public:
 
     [[nodiscard]] std::size_t pending_bytes() const noexcept { return pending_bytes_; }
 
+    /// What the unsent output keeps in memory. A piece is freed only after its last byte.
+    [[nodiscard]] std::size_t held_bytes() const noexcept {
+        return front_sent_ + pending_bytes_ + upstream_bytes;
+    }
+
     [[nodiscard]] bool is_socket_full() const noexcept { return waiting_ != nullptr; }
 
     /// Counts output that the peer asked for. The count restarts whenever the outbox has room.
@@ -97,6 +102,10 @@ private:
     friend class sender;
     // For the sender, between whose calls nothing is pushed.
     [[nodiscard]] bool wants_to_send() const noexcept;
+    /// Like wants_to_send(), but it may start to wait for the socket instead of encrypting.
+    [[nodiscard]] bool prepare_send();
+    /// True if a batch of such outboxes would hold too much encrypted text for a memory limit.
+    [[nodiscard]] bool sends_alone() const noexcept;
     /// The unsent pieces, as many as fit; returns their number, which may be more.
     std::size_t gather(std::span<iovec> into) noexcept;
 

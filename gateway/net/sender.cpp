@@ -213,7 +213,7 @@ void sender::send_slice() {
 }
 
 void sender::add_to_batch(outbox& from) {
-    if (from.wants_to_send() && !batch_->add(from)) from.flush();
+    if (from.sends_alone() || (from.prepare_send() && !batch_->add(from))) from.flush();
     if (batch_->is_full()) send_batch();
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/turn.hpp"
 #include "metrics/probes.hpp"
+#include "net/shared_bodies.hpp"
 #include "net/shared_chunks.hpp"
 
 #include <boost/intrusive/list.hpp>
@@ -61,6 +62,8 @@ public:
 
     [[nodiscard]] shared_chunks& chunks() noexcept { return chunks_; }
 
+    [[nodiscard]] shared_bodies& bodies() noexcept { return bodies_; }
+
 private:
     using line = boost::intrusive::list<
         outbox,
@@ -89,6 +92,7 @@ private:
     bool is_batching_;
     std::unique_ptr<batch> batch_; // About 100 KB.
     std::unique_ptr<ring> ring_;   // Made by the shard's own thread, which alone may use it.
+    shared_bodies bodies_;
 };
 
 } // namespace streamld::net

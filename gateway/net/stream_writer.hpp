@@ -35,6 +35,9 @@ public:
     virtual void watch(wakeup& waiting) = 0;
     virtual void unwatch(wakeup& waiting) noexcept = 0;
 
+    /// The input that a compressor in front of this writer keeps until this writer is ready.
+    std::size_t upstream_bytes = 0;
+
 protected:
     ~stream_writer() = default;
 };

@@ -16,9 +16,8 @@ namespace streamld::net {
 
 namespace {
 
-constexpr std::size_t record_text_max = 16 * 1024; // RFC 8446, 5.1
 // Of text that is encrypted before its records have left: what a slow reader costs.
-constexpr std::size_t encrypted_text_max = 4 * record_text_max;
+constexpr std::size_t encrypted_text_max = 4 * tls_stream::record_text_max;
 // Room that is kept while nothing waits.
 constexpr std::size_t kept_bytes_max = 512;
 
@@ -65,8 +64,8 @@ struct tls_stream::socket_side {
     }
 };
 
-tls_stream::tls_stream(const tls_identity& ours, bool offers_http2)
-    : session_(ours.begin_session(offers_http2)) {
+tls_stream::tls_stream(const tls_identity& ours, bool offers_http2, memory_budget* budget)
+    : session_(ours.begin_session(offers_http2)), memory_(budget) {
     BIO* const side = BIO_new(socket_side::method());
     if (side == nullptr) throw std::bad_alloc{};
     BIO_set_data(side, this);
@@ -128,6 +127,17 @@ void tls_stream::take(std::string_view records, std::string& text) {
     arrived_ = {};
 }
 
+bool tls_stream::plan_records(std::size_t text_bytes) {
+    if (text_under_way_ > 0 || !memory_.counts(text_bytes)) return false;
+    const memory_budget& budget = *memory_.budget();
+    is_memory_short_ = budget.paces_sends || budget.spare_bytes() < encrypted_text_max;
+    return is_memory_short_ || text_bytes > record_text_max;
+}
+
+void tls_stream::count_unsent() noexcept {
+    if (memory_.counts(records_.size())) memory_.set(memory_use::response, records_.size());
+}
+
 iovec tls_stream::records_of(std::span<const iovec> text) noexcept {
     if (text_under_way_ == 0) text_under_way_ = encrypt(text);
     return iovec{records_.data() + sent_, records_.size() - sent_};
@@ -138,9 +148,10 @@ std::size_t tls_stream::encrypt(std::span<const iovec> text) noexcept {
     std::array<char, record_text_max> record;
     std::size_t gathered = 0;
     std::size_t total = 0;
+    const std::size_t total_max = is_memory_short_ ? record_text_max : encrypted_text_max;
     for (const iovec& piece : text) {
         std::string_view rest{static_cast<const char*>(piece.iov_base), piece.iov_len};
-        while (!rest.empty() && total < encrypted_text_max) {
+        while (!rest.empty() && total < total_max) {
             const std::size_t taken = std::min(rest.size(), record.size() - gathered);
             std::memcpy(record.data() + gathered, rest.data(), taken);
             rest.remove_prefix(taken);
@@ -169,6 +180,7 @@ std::size_t tls_stream::note_sent(std::size_t bytes) noexcept {
     sent_ += bytes;
     if (sent_ < records_.size()) return 0;
     sent_ = 0;
+    memory_.release();
     if (records_.capacity() > kept_bytes_max)
         std::string{}.swap(records_);
     else

@@ -2,6 +2,7 @@
 // TLS of one connection, between its bytes and the socket: takes and gives records, and sends or
 // reads nothing itself. Owned by the wire; single thread.
 
+#include "base/memory_budget.hpp"
 #include "net/tls_identity.hpp"
 
 #include <cstddef>
@@ -15,7 +16,9 @@ namespace streamld::net {
 
 class tls_stream {
 public:
-    tls_stream(const tls_identity& ours, bool offers_http2);
+    static constexpr std::size_t record_text_max = std::size_t{16} * 1024; // RFC 8446, 5.1
+
+    tls_stream(const tls_identity& ours, bool offers_http2, memory_budget* budget = nullptr);
     ~tls_stream();
     tls_stream(const tls_stream&) = delete;
     tls_stream& operator=(const tls_stream&) = delete;
@@ -51,6 +54,15 @@ public:
     /// The records that leave next, if need be of the beginning of `text`.
     [[nodiscard]] iovec records_of(std::span<const iovec> text) noexcept;
 
+    /// Call this before records_of(). Returns true if the socket must be writable before
+    /// `text_bytes` are encrypted, because records that it refuses would take too much memory.
+    [[nodiscard]] bool plan_records(std::size_t text_bytes);
+
+    [[nodiscard]] bool has_budget() const noexcept { return memory_.budget() != nullptr; }
+
+    /// Counts the unsent records in the memory budget, until they have been sent.
+    void count_unsent() noexcept;
+
     /// What is left of records that were made: the handshake's, alerts, tickets, text.
     [[nodiscard]] std::string_view unsent() const noexcept {
         return std::string_view{records_}.substr(sent_);
@@ -80,7 +92,9 @@ private:
     std::string records_;      // To the client, from sent_ on.
     std::size_t sent_ = 0;
     std::size_t text_under_way_ = 0;
+    memory_charge memory_;
     unsigned long error_code_ = 0;
+    bool is_memory_short_ = false; // Only one record is made at a time.
     bool has_ended_ = false;
     bool has_failed_ = false;
 };

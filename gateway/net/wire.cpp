@@ -101,12 +101,20 @@ asio::awaitable<wire::received> wire::wait_readable() {
     co_return ec ? received::left : received::more;
 }
 
-wire::arrival wire::read_now() noexcept {
+wire::arrival wire::read_now(std::size_t bytes_max) noexcept {
     if (tls_ && !tls_->unread.empty()) return give_unread();
-    const auto n = receive_now(socket.native_handle(), tls_ ? records_bytes_max : scratch::bytes);
+    const auto n = receive_now(
+        socket.native_handle(), std::min(bytes_max, tls_ ? records_bytes_max : scratch::bytes)
+    );
     if (n <= 0) return arrival{{}, !may_come(n)};
     const std::string_view came{scratch::get(), static_cast<std::size_t>(n)};
     return tls_ ? read_records(came) : arrival{came, false};
+}
+
+std::size_t wire::available() noexcept {
+    error_code ignored; // The next read reports it.
+    const std::size_t decrypted = tls_ ? tls_->unread.size() : 0;
+    return std::min(decrypted + socket.available(ignored), scratch::bytes);
 }
 
 void wire::wait_for(std::size_t bytes) noexcept {
@@ -144,14 +152,17 @@ void wire::tick(clock::time_point now) {
         out.close(ending::timed_out);
         expire();
     }
-    if (context.evicts(out.stuck_since())) {
-        error_code ignored; // After an orderly close, the kernel would keep the unsent data.
-        socket.set_option(tcp::socket::linger(true, 0), ignored);
-        out.close(ending::stuck);
-        expire();
-    }
+    evict_if_stalled(out.held_bytes());
     if (on_tick) on_tick(now);
     if (out.is_stuck(now, context.limits.write_timeout)) out.close(ending::stuck);
+}
+
+void wire::evict_if_stalled(std::size_t held_bytes) noexcept {
+    if (!context.evicts(out.stuck_since(), held_bytes)) return;
+    error_code ignored; // After an orderly close, the kernel would keep the unsent data.
+    socket.set_option(tcp::socket::linger(true, 0), ignored);
+    out.close(ending::stuck);
+    expire();
 }
 
 asio::awaitable<void> wire::end_gently() {

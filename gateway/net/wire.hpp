@@ -38,10 +38,13 @@ struct connection_context {
     const tls_identity* identity = nullptr; // Where clients speak TLS.
     memory_budget* memory = nullptr;        // Null if the gateway has no memory limit.
 
-    /// Returns true if a client that has read nothing since then must be disconnected to free
-    /// memory.
-    [[nodiscard]] bool evicts(std::chrono::steady_clock::time_point stalled_since) const noexcept {
+    /// Returns true if a client that has read nothing since then, and whose output keeps
+    /// `held_bytes` in memory, must be disconnected.
+    [[nodiscard]] bool evicts(
+        std::chrono::steady_clock::time_point stalled_since, std::size_t held_bytes
+    ) const noexcept {
         if (memory == nullptr || stalled_since > memory->evicts_stalled_since.load()) return false;
+        if (held_bytes < memory->large_holder_bytes && !memory->evicts_small_holders) return false;
         memory->evicted_at = shard_turn.now();
         return true;
     }
@@ -88,7 +91,23 @@ public:
     };
 
     /// Reads once without waiting.
-    arrival read_now() noexcept;
+    arrival read_now(std::size_t bytes_max = scratch::bytes) noexcept;
+
+    /// About how many bytes the next read can return without waiting.
+    [[nodiscard]] std::size_t available() noexcept;
+
+    /// About how much input takes memory if reading pauses before the `expected` bytes. The kernel
+    /// fills the socket's buffer with them.
+    [[nodiscard]] static std::size_t kept_input(std::size_t expected) noexcept {
+        return std::min(expected, std::size_t{128} * 1024);
+    }
+
+    /// With a memory budget, a read takes no more than the budget has `counted`, or than it
+    /// exempts.
+    [[nodiscard]] std::size_t read_size(std::size_t wanted, std::size_t counted) const noexcept {
+        if (context.memory == nullptr) return wanted;
+        return std::min(wanted, std::max(counted, uncounted_bytes_max));
+    }
 
     /// From now on a wait for bytes goes on until so many have come, 16 KiB at most, or until
     /// its deadline: a client that sends little by little costs no wake-up for each piece. Over
@@ -128,6 +147,9 @@ public:
     /// closes: whatever was said is heard, since no reset overtakes it. Then the socket closes.
     boost::asio::awaitable<void> end_gently();
 
+    /// Resets the connection if context.evicts() says so.
+    void evict_if_stalled(std::size_t held_bytes) noexcept;
+
     /// Ends everything at once; pending operations end.
     void abort() noexcept;
 
@@ -150,7 +172,7 @@ private:
     void end_tls() noexcept;
     boost::asio::awaitable<received> receive_secured(std::string& into, std::size_t bytes_max);
     boost::asio::awaitable<received> shake_hands(std::string& into);
-    boost::asio::awaitable<received> receive_records();
+    boost::asio::awaitable<received> receive_records(std::size_t counted);
     boost::asio::awaitable<received> take_records(std::string records);
     boost::asio::awaitable<bool> send_records();
     arrival read_records(std::string_view records);

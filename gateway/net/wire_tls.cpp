@@ -32,7 +32,7 @@ void report_failed_handshake(probes& counters, const tls_stream& session, wire::
 } // namespace
 
 void wire::begin_tls(const tls_identity& identity) {
-    tls_ = std::make_unique<tls_stream>(identity, context.limits.allows_http2);
+    tls_ = std::make_unique<tls_stream>(identity, context.limits.allows_http2, context.memory);
     out.secure_with(tls_.get());
 }
 
@@ -52,7 +52,7 @@ asio::awaitable<wire::received> wire::receive_secured(std::string& into, std::si
         if (outcome != received::more || lacks_tls_) co_return outcome;
     }
     while (tls_->unread.empty()) {
-        const auto outcome = co_await receive_records();
+        const auto outcome = co_await receive_records(bytes_max);
         if (outcome != received::more) co_return outcome;
     }
     const auto given = std::min(bytes_max, tls_->unread.size());
@@ -79,17 +79,17 @@ asio::awaitable<wire::received> wire::shake_hands(std::string& into) {
     set_deadline(end);
     auto outcome = co_await take_records(std::move(first));
     while (outcome == received::more && !tls_->is_ready())
-        outcome = co_await receive_records();
+        outcome = co_await receive_records(0);
     if (!tls_->is_ready()) report_failed_handshake(context.shard_probes, *tls_, outcome);
     // A drain may have set another meanwhile.
     if (outcome == received::more && deadline_ == end) set_deadline(patience);
     co_return outcome;
 }
 
-asio::awaitable<wire::received> wire::receive_records() {
+asio::awaitable<wire::received> wire::receive_records(std::size_t counted) {
     if (tls_->has_ended()) co_return received::left;
     std::string records;
-    const auto outcome = co_await receive_bytes(records, records_bytes_max);
+    const auto outcome = co_await receive_bytes(records, read_size(records_bytes_max, counted));
     if (outcome != received::more) co_return outcome;
     co_return co_await take_records(std::move(records));
 }

@@ -73,6 +73,7 @@ gateway::gateway(
           .metrics_text = [this](const metrics_filter& filter) { return metrics_text(filter); },
       } {
     services_.limits.memory = memory_.get();
+    services_.limits.has_memory_limit = [] { return memory_limit({}).has_value(); };
     add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));

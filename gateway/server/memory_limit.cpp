@@ -34,9 +34,9 @@ void limit_retained_memory() {
 }
 
 std::optional<memory_usage> measure_memory(const control_groups& groups) {
-    const auto limit = memory_limit(groups);
-    if (!limit) return std::nullopt;
-    memory_usage usage{static_cast<std::int64_t>(*limit), static_cast<std::int64_t>(own_bytes())};
+    const std::uint64_t limit = memory_limit(groups).value_or(no_memory_limit);
+    memory_usage usage{static_cast<std::int64_t>(limit), static_cast<std::int64_t>(own_bytes())};
+    if (usage.process == 0) return std::nullopt;
     for (const std::filesystem::path& group : groups.folders_of("memory")) {
         std::ifstream lines(group / "memory.stat");
         for (std::string name; lines >> name;)

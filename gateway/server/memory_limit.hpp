@@ -13,6 +13,9 @@ void release_free_memory();
 /// return. By default, glibc raises that bound to twice the largest block that was ever freed.
 void limit_retained_memory();
 
+/// No machine reaches this limit.
+inline constexpr std::int64_t no_memory_limit = std::int64_t{1} << 50U;
+
 /// In bytes. The file cache does not count, because the kernel can drop it.
 struct memory_usage {
     std::int64_t limit = 0;
@@ -20,7 +23,7 @@ struct memory_usage {
     std::int64_t sockets = 0; // Only cgroup v2 charges their buffers to the limit.
 };
 
-/// Returns nothing if no limit can be read.
+/// Returns nothing if the process cannot open a file.
 [[nodiscard]] std::optional<memory_usage> measure_memory(const control_groups& groups);
 
 } // namespace streamld::app

@@ -20,12 +20,20 @@ bool is_above(const memory_usage& usage, std::int64_t percent) noexcept {
 eviction choose_eviction(const memory_sample& sample) noexcept {
     if (is_above(sample.usage, 90)) return eviction::urgent;
     if (is_above(sample.usage, 80)) return eviction::stalled;
-    const bool do_readers_block =
-        sample.has_long_wait && sample.response_bytes > sample.capacity / 4;
-    return do_readers_block ? eviction::stalled : eviction::none;
+    if (!sample.has_long_wait || sample.response_bytes <= sample.capacity / 4)
+        return eviction::none;
+    // Only the budget is short. A slow reader can look stalled, so it is spared unless such readers
+    // together hold most of it.
+    return sample.small_holder_bytes > sample.response_bytes / 2 ? eviction::stalled
+                                                                 : eviction::large_holders;
 }
 
 } // namespace
+
+std::size_t budget_capacity(std::int64_t limit) noexcept {
+    constexpr std::int64_t idle_process_bytes = std::int64_t{12} << 20U;
+    return static_cast<std::size_t>(limit / 3 - std::min(idle_process_bytes, limit / 6));
+}
 
 /// Freed memory must not count against anyone, but a trim blocks the threads that allocate.
 bool needs_trim(

@@ -8,14 +8,18 @@
 
 namespace streamld::app {
 
+/// The size of the budget under a memory limit.
+[[nodiscard]] std::size_t budget_capacity(std::int64_t limit) noexcept;
+
 struct memory_sample {
     memory_usage usage;
-    bool has_long_wait = false;     // In the budget.
-    std::size_t capacity = 0;       // Of the budget.
-    std::size_t response_bytes = 0; // What readers hold of it.
+    bool has_long_wait = false;         // In the budget.
+    std::size_t capacity = 0;           // Of the budget.
+    std::size_t response_bytes = 0;     // What readers hold of it.
+    std::size_t small_holder_bytes = 0; // The part of that in small batches and pages.
 };
 
-enum class eviction : std::uint8_t { none, stalled, urgent };
+enum class eviction : std::uint8_t { none, large_holders, stalled, urgent };
 
 struct memory_actions {
     std::int64_t free_bytes = 0; // For large work. It can be negative.

@@ -20,12 +20,9 @@ std::chrono::milliseconds measuring_interval(const memory_budget* budget) {
 } // namespace
 
 std::unique_ptr<memory_budget> make_memory_budget(const control_groups& groups) {
-    constexpr std::uint64_t idle_process_bytes = std::uint64_t{12} << 20U;
     const auto limit = memory_limit(groups);
     if (!limit) return nullptr;
-    return std::make_unique<memory_budget>(
-        *limit / 3 - std::min(idle_process_bytes, *limit / 6), 5s
-    );
+    return std::make_unique<memory_budget>(budget_capacity(static_cast<std::int64_t>(*limit)), 5s);
 }
 
 memory_watch::memory_watch(
@@ -48,11 +45,18 @@ void memory_watch::poll(clock::time_point now) {
     if (budget_ == nullptr) return;
     const auto usage = measure_memory(groups_);
     if (!usage) return; // A process without a free descriptor cannot measure.
+    // A file that could not be opened looks like a removed limit, so that must be seen twice.
+    const bool has_limit = usage->limit != no_memory_limit;
+    if (has_limit_.exchange(has_limit) && !has_limit) return;
+    budget_->capacity = budget_capacity(usage->limit);
+    set_interval(measuring_interval(budget_));
     memory_sample sample{
         .usage = *usage,
         .has_long_wait = budget_->has_long_wait(),
         .capacity = budget_->capacity,
-        .response_bytes = budget_->used(memory_use::response),
+        .response_bytes =
+            budget_->used(memory_use::response) + budget_->used(memory_use::small_page),
+        .small_holder_bytes = budget_->used_by_small_holders(),
     };
     if (needs_trim(sample, trimmed_bytes_, now - trimmed_at_)) {
         trim(now);
@@ -76,6 +80,7 @@ void memory_watch::trim(clock::time_point now) {
 void memory_watch::evict_stalled(eviction evicts, clock::time_point now) {
     const bool is_needed = evicts != eviction::none;
     if (!is_needed) relaxed_at_ = now;
+    budget_->evicts_small_holders = evicts != eviction::large_holders;
     budget_->evicts_stalled_since =
         is_needed ? now - stall_timeout(evicts, now - relaxed_at_) : clock::time_point::min();
     const clock::time_point last = budget_->evicted_at;
@@ -93,7 +98,7 @@ void memory_watch::refuse_readers(bool is_short) {
             log::level::warning,
             "app",
             "memory is nearly exhausted, so new readers are refused; raise the container's "
-            "memory limit or lower --max-connections"
+            "memory limit"
         );
     if (!is_short && gate_.is_short_of_memory())
         log::write(log::level::info, "app", "memory is available again; accepting new readers");
@@ -101,25 +106,29 @@ void memory_watch::refuse_readers(bool is_short) {
 }
 
 std::string memory_watch::metrics(const metrics_filter& /*is_visible*/) const {
-    constexpr std::array pools{
-        std::pair("small_requests", memory_use::small_request),
-        std::pair("large_requests", memory_use::large_request),
-        std::pair("responses", memory_use::response)};
+    using enum memory_use;
+    const auto used = [this](memory_use use) {
+        return budget_ != nullptr ? budget_->used(use) : 0;
+    };
+    const std::array pools{
+        std::pair("small_requests", used(small_request) + used(small_body)),
+        std::pair("large_requests", used(large_request) + used(paused)),
+        std::pair("responses", used(response) + used(small_page))};
     metric_writer out;
     out.family(
         "memory_budget_bytes",
         "gauge",
         "Size of the memory budget, which the pools share, or 0 if the gateway has no memory limit."
     );
-    for (const auto& [name, use] : pools)
-        out.sample(label("pool", name), budget_ != nullptr ? budget_->capacity : 0);
+    for (const auto& [name, bytes] : pools)
+        out.sample(label("pool", name), has_limit_ ? budget_->capacity.load() : 0);
     out.family(
         "memory_reserved_bytes",
         "gauge",
         "Bytes that requests and subscribers hold in each pool of the memory budget."
     );
-    for (const auto& [name, use] : pools)
-        out.sample(label("pool", name), budget_ != nullptr ? budget_->used(use) : 0);
+    for (const auto& [name, bytes] : pools)
+        out.sample(label("pool", name), bytes);
     return out.take();
 }
 

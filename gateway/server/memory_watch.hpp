@@ -38,6 +38,7 @@ private:
     net::connection_gate& gate_;
     memory_budget* budget_;
     const control_groups groups_;
+    std::atomic<bool> has_limit_{budget_ != nullptr}; // An operator can remove it.
     clock::time_point trimmed_at_ = clock::now();
     std::int64_t trimmed_bytes_ = 0;             // The smallest size of the process since then.
     clock::time_point relaxed_at_ = trimmed_at_; // When no client had to be evicted.

@@ -10,17 +10,18 @@ namespace streamld::api {
 
 /// The handler drops its result. The session waits for room, and then handles the request again.
 struct memory_needed : std::exception {
-    explicit memory_needed(std::size_t wanted) noexcept : bytes(wanted) {}
+    explicit memory_needed(memory_demand wanted) noexcept : demand(wanted) {}
 
-    std::size_t bytes;
+    memory_demand demand;
 };
 
-/// Only for a read that can be repeated. Each attempt gets further than the one before.
+/// Only for a read that can be repeated. Each attempt gets further than the one before. Lists, such
+/// as the dashboard's, are small work at up to twice the size of a small page.
 inline void require_response_memory(const exchange& request, std::size_t bytes) {
     memory_charge& memory = request.http->memory();
-    if (bytes > std::max(small_bytes_max, memory.bytes()) &&
-        !memory.try_hold({memory_use::response, bytes}))
-        throw memory_needed(bytes);
+    const memory_demand demand{use_of_page(bytes / 2), bytes};
+    if (memory.counts(bytes) && bytes > memory.bytes() && !memory.try_hold(demand))
+        throw memory_needed(demand);
 }
 
 /// This aborts a request whose body has no length. After a 429, curl would retry with only the rest

@@ -3,6 +3,7 @@
 #include "api/http/headers.hpp"
 #include "delivery/gzip_queue.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace streamld::api {
@@ -27,7 +28,17 @@ answer_t compress_page(exchange& request, answer_t reading) {
         co_return page;
 
     const std::string text = std::exchange(page->body, {});
-    gzip_queue queue(request.shard.turn, [&page](std::string_view bytes) { page->body += bytes; });
+    // A crowd of small pages is compressed side by side, so each waits for room for its output. If
+    // it gets none, it continues, like a large page, whose output counts as it is produced.
+    memory_charge& memory = request.http->memory();
+    const bool is_counted = request.shared.limits.memory != nullptr && memory.bytes() > 0;
+    const memory_demand with_output{memory_use::small_page, 2 * text.size()};
+    if (is_counted && is_small(memory.use())) co_await request.http->hold_memory(with_output);
+    gzip_queue queue(request.shard.turn, [&](std::string_view bytes) {
+        page->body += bytes;
+        if (is_counted)
+            memory.set(memory.use(), std::max(memory.bytes(), text.size() + page->body.size()));
+    });
     queue.push({nullptr, text});
     queue.push({nullptr, "\n"}); // The session adds this to an uncompressed page.
     co_await queue.finish();

@@ -50,7 +50,9 @@ answer_t answer_ndjson(exchange& request) {
     std::unique_ptr<gzip_writer> gzip;
     if (gzip_preference_of(request) != gzip_preference::none) {
         head.set("Content-Encoding", "gzip");
-        gzip = std::make_unique<gzip_writer>(request.shard.turn, request.http->out());
+        gzip = std::make_unique<gzip_writer>(
+            request.shard.turn, request.http->out(), request.shared.limits.memory
+        );
     }
     net::stream_writer& out = gzip ? *gzip : request.http->out();
     std::unique_ptr<sink> lines;

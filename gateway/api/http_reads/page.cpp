@@ -180,6 +180,7 @@ net::response pattern_page_response(
         answer.body = page.events();
         set_exposed(request, answer, "StreamLD-Next", next);
     } else {
+        answer.body.reserve(page.output().bytes + 512);
         json_object body(answer.body);
         if (format.is_jsonld()) body.text("@context", jsonld_context_url());
         if (has_messages) {

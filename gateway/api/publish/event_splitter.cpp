@@ -56,6 +56,11 @@ std::string event_splitter::to_json_payload(std::string_view text, std::size_t l
     return payload;
 }
 
+void event_splitter::shrink() {
+    buffer_.erase(0, std::exchange(start_, 0));
+    buffer_.shrink_to_fit();
+}
+
 void event_splitter::add(std::string_view piece) {
     buffer_.erase(0, std::exchange(start_, 0));
     if (piece.empty() && buffer_.empty()) buffer_.shrink_to_fit(); // The writer is idle.

@@ -49,6 +49,11 @@ public:
     /// Returns the next complete event, if there is one. Throws problem on reaching invalid input.
     [[nodiscard]] std::optional<split_event> next();
 
+    [[nodiscard]] std::size_t capacity() const noexcept { return buffer_.capacity(); }
+
+    /// Frees the input that has already been split.
+    void shrink();
+
 private:
     std::optional<std::string_view> next_line();
     std::optional<split_event> read_field(std::string_view line);

@@ -82,7 +82,7 @@ public:
             co_await store_arrived_events();
             if (splitter_.buffered_bytes() <= small_bytes_max ||
                 writer_.stored().count != last_stored_)
-                request_.http->memory().release();
+                hold_only_rest();
             if (state == net::body_part::broken)
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");
         }
@@ -119,6 +119,7 @@ private:
         std::string part;
         const auto state = co_await request_.http->read_body_part(part, silent_writer_interval);
         write_admission(request_).check_client(wanted_.request.stream);
+        if (state == net::body_part::no_memory) throw memory_refusal(request_);
         splitter_.add(part);
         if (state == net::body_part::last) splitter_.finish();
         co_return state;
@@ -131,17 +132,31 @@ private:
         if (request_.shared.limits.memory == nullptr) co_return;
         const auto now = std::chrono::steady_clock::now();
         last_stored_ = writer_.stored().count;
-        if (http.memory().bytes() == 0) progress_at_ = now;
+        if (std::exchange(has_progressed_, false)) progress_at_ = now;
         if (now - progress_at_ > large_line_timeout)
             throw problem(kind::invalid_request, 408, "a large event did not arrive in time");
         const memory_demand demand = publish_demand(splitter_.buffered_bytes());
         for (;;) {
             const bool has_memory = co_await http.hold_memory(demand);
             if (has_memory) co_return;
+            if (http.memory().cannot_pause()) throw memory_refusal(request_);
             if (http.out().is_closed())
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");
             write_admission(request_).check_client(wanted_.request.stream);
         }
+    }
+
+    /// Ends an overdraft, and counts the start of the next line.
+    void hold_only_rest() {
+        if (request_.shared.limits.memory == nullptr) return;
+        memory_charge& memory = request_.http->memory();
+        const std::size_t bytes = splitter_.buffered_bytes();
+        if (memory.counts(splitter_.capacity() - bytes)) splitter_.shrink();
+        const memory_use granted = memory.use();
+        memory.release();
+        if (memory.counts(bytes) && !memory.try_hold({use_of_body(bytes), bytes}))
+            memory.set(granted, bytes);
+        has_progressed_ = true;
     }
 
     /// The events before an invalid line are stored before its error is thrown.
@@ -154,6 +169,10 @@ private:
             } catch (const problem&) {
                 invalid = std::current_exception();
             }
+            // The writer, its batch and the store's queue each have a copy until the commit.
+            memory_charge copies(request_.shared.limits.memory);
+            if (copies.counts(writer_.bytes()))
+                copies.set(request_.http->memory().use(), 3 * writer_.bytes());
             co_await writer_.flush();
             if (invalid) std::rethrow_exception(invalid);
         }
@@ -176,6 +195,7 @@ private:
     const publication& wanted_;
     event_splitter splitter_;
     streaming_writer writer_;
+    bool has_progressed_ = true;
     bool is_abandoned_ = false;
     std::int64_t last_stored_ = 0;
     std::chrono::steady_clock::time_point progress_at_;

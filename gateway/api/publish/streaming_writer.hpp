@@ -39,6 +39,10 @@ public:
 
     /// If true, call flush() before the next add().
     [[nodiscard]] bool is_full() const noexcept;
+
+    /// The size of the events that flush() will store.
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+
     void add(store::new_event event, std::size_t line);
 
     /// Stores or skips the added events. It keeps those that are only part of an earlier batch.

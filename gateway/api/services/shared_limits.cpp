@@ -31,6 +31,10 @@ problem shared_limits::refuse(limit reached, probes& shard_probes) {
     const auto which = static_cast<std::size_t>(reached);
     shard_probes.refused(reached);
     if (reached == limit::memory) memory_refused_at = std::chrono::steady_clock::now();
+    // The memory watch logs this cause, whose remedy is not a higher --max-connections.
+    if (reached == limit::connections && !gate.is_full() && gate.is_short_of_memory())
+        return {
+            kind::too_many_requests, "the gateway has no memory for another reader; retry later"};
     warnings[which].happened("api", refusals[which].warning);
     return {kind::too_many_requests, refusals[which].detail};
 }

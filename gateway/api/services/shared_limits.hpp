@@ -12,15 +12,17 @@
 #include "net/connection_gate.hpp"
 
 #include <array>
+#include <functional>
 
 namespace streamld::api {
 
 struct shared_limits {
-    net::connection_gate gate;       // --max-connections
-    net::address_counts by_address;  // --max-connections-per-address
-    publish_rates rates;             // --publish-rate
-    waiting_publishes waiting;       // --max-waiting-publishes
-    memory_budget* memory = nullptr; // Null without a memory limit.
+    net::connection_gate gate;              // --max-connections
+    net::address_counts by_address;         // --max-connections-per-address
+    publish_rates rates;                    // --publish-rate
+    waiting_publishes waiting;              // --max-waiting-publishes
+    memory_budget* memory = nullptr;        // Null if the gateway started without a memory limit.
+    std::function<bool()> has_memory_limit; // It asks the kernel.
     std::atomic<std::chrono::steady_clock::time_point> memory_refused_at{
         std::chrono::steady_clock::time_point::min()};
     std::array<log::frequent_warning, limit_count> warnings;

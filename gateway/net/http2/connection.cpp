@@ -31,6 +31,7 @@ connection::connection(std::unique_ptr<wire> link, bool is_trusted)
     : own_budget_(
           link->context.limits.http2_buffered_bytes_max,
           clock::duration::max(),
+          small_bytes_max,
           [this] { report(http2_limit::buffered_bytes); }
       ),
       link_(std::move(link)), streams_max_(limits().http2_streams_max),

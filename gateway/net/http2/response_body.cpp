@@ -75,6 +75,7 @@ void response_body::move_to(outbox& out, std::size_t bytes) {
         bytes -= next->bytes.size();
         out.push(std::move(*next));
     }
+    front_sent_ = bytes + (next == pieces_.begin() ? front_sent_ : 0);
     if (bytes > 0) {
         out.push(piece{next->owner, next->bytes.substr(0, bytes)});
         next->bytes.remove_prefix(bytes);

@@ -44,6 +44,11 @@ public:
 
     [[nodiscard]] bool is_empty() const noexcept { return pending_bytes_ == 0; }
 
+    /// What the unsent output keeps in memory.
+    [[nodiscard]] std::size_t held_bytes() const noexcept {
+        return front_sent_ + pending_bytes_ + upstream_bytes;
+    }
+
     /// The time of the last progress, or time_point::max() if there is nothing to send.
     [[nodiscard]] clock::time_point stalled_since() const noexcept;
 
@@ -71,6 +76,7 @@ private:
     std::optional<ending> closed_;
     std::size_t high_water_;
     std::size_t pending_bytes_ = 0;
+    std::size_t front_sent_ = 0; // The bytes that the first piece no longer includes.
     clock::time_point last_push_ = clock::now();
     clock::time_point last_progress_ = last_push_;
     boost::container::small_vector<piece, 1> pieces_;

@@ -54,7 +54,8 @@ stream::~stream() {
 }
 
 void stream::start() {
-    if (has_request_ended_ && input_->body.empty()) input_->parsed.has_body = false;
+    if (has_request_ended_ && input_->body.empty() && !input_->is_dropped)
+        input_->parsed.has_body = false;
     deadline_ = clock::time_point::max();
     is_additional_ = connection_->primary_ != this;
     if (is_additional_) connection_->context().shard_probes.additional_streams.add();
@@ -82,10 +83,21 @@ void stream::respond(response&& answer) {
     if (!has_request_ended_) set_window(connection_->limits().linger_bytes_max);
     std::string{}.swap(input_->body);
     input_->window_memory.release();
+    input_->unread_memory.release();
     submit_response(answer, has_body);
-    if (has_body) out_.push(counted_response(std::move(answer.body)));
+    if (has_body) out_.push(body_piece(std::move(answer.body)));
     memory_.release();
     out_.complete();
+}
+
+/// Bodies are not shared under the connection's own budget, because they could outlive it.
+piece stream::body_piece(std::string text) {
+    const connection_context& context = connection_->context();
+    if (!memory_.counts(text.size())) return make_piece(std::move(text));
+    if (context.memory != nullptr)
+        return context.shard_sender.bodies().share(std::move(text), memory_);
+    memory_.set(memory_use::response, text.size());
+    return make_counted_piece(std::move(text), memory_);
 }
 
 void stream::begin_stream(response head, bool /*is_finite*/) {
@@ -186,7 +198,10 @@ void stream::tick(clock::time_point now) {
     // On a slow connection, a stream with an open window may just be waiting for its turn.
     if (nghttp2_session_get_stream_remote_window_size(connection_->session(), id_) > 0)
         stalled = std::max(stalled, connection_->last_data_sent_);
-    if (connection_->context().evicts(stalled)) return reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);
+    if (const std::size_t held = out_.held_bytes(); connection_->context().evicts(stalled, held)) {
+        reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);
+        return connection_->link_->evict_if_stalled(held); // Its outbox can hold the same bytes.
+    }
     if (stalled > since || report_stall()) return;
     connection_->report(http2_limit::zero_window);
     reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);

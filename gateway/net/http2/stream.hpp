@@ -71,7 +71,7 @@ private:
     /// The request, which a streamed response frees.
     struct input {
         input(const connection_limits& limits, memory_budget* budget) noexcept
-            : head(limits), window_memory(budget) {}
+            : head(limits), window_memory(budget), unread_memory(budget) {}
 
         request_head head;
         request parsed;
@@ -79,7 +79,10 @@ private:
         std::string body;
         std::size_t acknowledged_bytes = 0; // The part of `body` that no longer fills the window.
         memory_charge window_memory;        // For the large window.
+        memory_charge unread_memory;        // For what arrives before the handler has room for it.
         clock::time_point arrived_at = clock::now();
+        bool is_read_whole = false; // read_body() has started.
+        bool is_dropped = false;    // There was no memory for the body.
     };
 
     enum class phase { receiving_headers, handling, responding, headers_sent, response_sent };
@@ -90,18 +93,22 @@ private:
     void report_long_wait();
     void headers_received();
     void data_received(std::string_view bytes);
+    void count_unread() noexcept;
+    void take_over_unread() noexcept;
+    [[nodiscard]] bool try_hold_body() noexcept;
     void request_ended() noexcept;
     [[nodiscard]] bool can_start() const noexcept;
     [[nodiscard]] bool is_new() const noexcept;
     [[nodiscard]] bool has_late_headers(clock::time_point now) const noexcept;
     void set_window(std::size_t bytes);
     void widen_window();
-    void request_more_body();
+    void send_continue();
     void acknowledge_body();
 
     void start();
     void stop_counting() noexcept;
     void submit_response(const response& answer, bool has_body);
+    [[nodiscard]] piece body_piece(std::string text);
     void response_sent() noexcept;
     void reset(std::uint32_t error_code, ending why) noexcept;
     void close(ending why) noexcept;

@@ -61,12 +61,46 @@ void stream::report_long_wait() {
 
 void stream::data_received(std::string_view bytes) {
     if (phase_ == phase::handling) {
+        if (input_->is_dropped) return;
         input_->body += bytes;
+        count_unread();
         wakeup_.notify();
     } else if (phase_ == phase::response_sent) {
         // The window does not reopen, which limits the input that is discarded.
         deadline_ = clock::now() + connection_->limits().linger_timeout;
     }
+}
+
+/// The client can fill its window without being asked, and pausing the socket would block the other
+/// streams. If the budget cannot count these bytes, they are dropped, and the request is refused.
+void stream::count_unread() noexcept {
+    const std::size_t bytes = input_->body.size() - input_->acknowledged_bytes;
+    memory_charge& unread = input_->unread_memory;
+    if (connection_->context().memory == nullptr || !unread.counts(bytes)) return;
+    if (input_->window_memory.bytes() > 0 || unread.try_hold({memory_use::paused, bytes})) return;
+    if (input_->is_read_whole && try_hold_body()) return;
+    const bool may_be_small = is_small(body_demand(input_->body.size()).use);
+    if (may_be_small && unread.try_hold({memory_use::small_body, bytes})) return;
+    input_->is_dropped = true;
+    input_->acknowledged_bytes = 0;
+    std::string().swap(input_->body);
+    unread.release();
+}
+
+/// Otherwise, the handler would wait for room that its own unread input occupies.
+void stream::take_over_unread() noexcept {
+    memory_charge& unread = input_->unread_memory;
+    if (unread.bytes() == 0 || unread.use() != memory_use::small_body) return;
+    memory_.set(memory_use::small_body, memory_.bytes() + unread.bytes());
+    unread.release();
+}
+
+bool stream::try_hold_body() noexcept {
+    take_over_unread();
+    const std::size_t bytes = input_->body.size();
+    if (memory_.counts(bytes) && !memory_.try_hold(body_demand(bytes))) return false;
+    input_->unread_memory.release();
+    return true;
 }
 
 void stream::request_ended() noexcept {
@@ -75,7 +109,8 @@ void stream::request_ended() noexcept {
 }
 
 bool stream::take_arrived_body(std::size_t bytes_max) {
-    return has_request_ended_ && input_->body.size() <= bytes_max;
+    return has_request_ended_ && !input_->is_dropped && input_->body.size() <= bytes_max &&
+           try_hold_body();
 }
 
 boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
@@ -85,10 +120,12 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
     const std::optional<std::uint64_t> length = input_->parsed.content_length;
     auto last_data = clock::now();
     auto end = last_data + body_timeouts_max * pause_max;
+    input_->is_read_whole = true;
     while (input_->body.size() <= bytes_max) {
-        if (has_request_ended_) co_return body_state::ready;
-        if (out_.is_closed()) co_return body_state::cut;
-        if (const memory_demand demand = body_demand(); !memory_.try_hold(demand)) {
+        if (input_->is_dropped) co_return body_state::no_memory;
+        if (!has_request_ended_ && out_.is_closed()) co_return body_state::cut;
+        if (!try_hold_body()) {
+            const memory_demand demand = body_demand(input_->body.size());
             const auto paused_at = clock::now();
             const bool has_memory = co_await hold_memory(demand);
             if (!has_memory) co_return out_.is_closed() ? body_state::cut : body_state::no_memory;
@@ -96,12 +133,15 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
             end += last_data - paused_at;
             continue;
         }
-        if (memory_.bytes() > 0) input_->body.reserve(length.value_or(0));
+        if (has_request_ended_) co_return body_state::ready;
+        // An earlier reservation would keep freed pages from the kernel while the body is paused.
+        if (memory_.bytes() >= 4 * small_bytes_max) input_->body.reserve(length.value_or(0));
         if (length.value_or(input_->body.size()) > small_bytes_max) widen_window();
         if (input_->body.size() > input_->acknowledged_bytes) last_data = clock::now();
         const auto deadline = std::min(last_data + pause_max, end);
         if (clock::now() >= deadline) co_return body_state::timed_out;
-        request_more_body();
+        send_continue();
+        acknowledge_body();
         co_await wait_until(deadline);
     }
     co_return body_state::too_large;
@@ -109,11 +149,21 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
 
 boost::asio::awaitable<body_part>
 stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
-    request_more_body();
+    send_continue();
     const auto deadline = clock::now() + wait;
     while (input_->body.empty() && !has_request_ended_ && !out_.is_closed() &&
-           clock::now() < deadline)
+           !input_->is_dropped && clock::now() < deadline)
         co_await wait_until(deadline);
+    const std::size_t arrived = input_->body.size();
+    if (connection_->context().memory != nullptr && memory_.counts(arrived)) {
+        const memory_demand demand = part_demand(arrived);
+        take_over_unread();
+        const bool has_memory = co_await hold_memory(demand);
+        if (!has_memory) co_return part_without_memory();
+        if (!input_->is_dropped) memory_.add(input_->body.size() - arrived);
+        input_->unread_memory.release();
+    }
+    if (input_->is_dropped) co_return body_part::no_memory;
     if (input_->body.size() >= large_body_bytes && !has_request_ended_) widen_window();
     acknowledge_body();
     into += std::exchange(input_->body, {});
@@ -134,11 +184,10 @@ void stream::set_window(std::size_t bytes) {
     );
 }
 
-void stream::request_more_body() {
+void stream::send_continue() {
     if (std::exchange(input_->parsed.expects_continue, false) && input_->body.empty() &&
         !has_request_ended_)
         submit_response(response{100}, false);
-    acknowledge_body();
 }
 
 void stream::acknowledge_body() {

@@ -59,14 +59,18 @@ asio::awaitable<bool> websocket_connection::read() {
     std::string(std::min(message_.size() + message_.size() / 8 + 1, idle_buffer_bytes_max), '\0')
         .swap(message_);
     memory_->release();
+    counted_since_ = clock::time_point::max();
     const std::size_t bytes_max = stream_->read_message_max() + 1;
-    const bool has_budget = memory_->budget() != nullptr;
     for (std::size_t size = 0;;) {
         if (size == message_.size()) {
-            const std::size_t step = std::clamp(size, idle_buffer_bytes_max, small_bytes_max);
+            const std::size_t missing = stream_->read_size_hint(1); // Of the current frame.
+            const std::size_t step = transport_.connection().read_size(
+                std::clamp(size, idle_buffer_bytes_max, small_bytes_max), missing
+            );
             const std::size_t room = std::min(size + step, bytes_max);
-            if (has_budget && size >= small_bytes_max) {
-                const memory_demand demand{memory_use::large_request, room};
+            if (memory_->counts(room)) {
+                const memory_demand demand{
+                    use_of_body(size + missing), room, 0, wire::kept_input(missing)};
                 const bool has_memory = co_await hold_memory(demand);
                 if (!has_memory && !is_closing_) co_return false;
                 if (!has_memory) size = 0;
@@ -88,31 +92,36 @@ asio::awaitable<bool> websocket_connection::read() {
         if (is_closing_) size = 0; // Input is discarded until the closing handshake ends the read.
         if (is_closing_ || !stream_->is_message_done()) continue;
         message_.resize(std::exchange(size, 0));
-        if (has_budget && may_inflate_to_large()) {
-            const memory_demand demand{memory_use::large_request, message_.size() + 1, bytes_max};
+        if (const memory_demand demand = inflation_demand(); demand.bytes > 0) {
             const bool has_memory = co_await hold_memory(demand);
             if (!has_memory && !is_closing_) co_return false;
         }
         if (is_closing_ || !decode_message()) continue;
-        if (memory_->bytes() > 0) memory_->set(memory_use::large_request, message_.size());
+        if (memory_->bytes() > 0) memory_->set(memory_->use(), message_.size());
         co_return true;
     }
 }
 
 asio::awaitable<bool> websocket_connection::hold_memory(memory_demand demand) {
-    if (memory_->bytes() == 0) large_message_since_ = clock::now();
     wire& connection = transport_.connection();
     const auto gives_up = [this, &connection](clock::duration) {
         return is_closing_ || connection.out.is_closed() || connection.has_timed_out();
     };
-    return memory_->hold(demand, gives_up);
+    const bool has_memory = co_await memory_->hold(demand, gives_up);
+    if (!has_memory && memory_->cannot_pause())
+        start_close(write_timeout, "the gateway has no memory for this message now; retry later");
+    co_return has_memory;
 }
 
-bool websocket_connection::may_inflate_to_large() const {
-    if (stream_->got_text()) return false;
-    if (message_.size() > small_bytes_max) return true;
+/// Returns an empty demand if the message needs no further memory.
+memory_demand websocket_connection::inflation_demand() const {
+    if (memory_->budget() == nullptr || stream_->got_text()) return {};
+    const memory_demand large{
+        memory_use::large_request, message_.size() + 1, stream_->read_message_max() + 1};
+    if (message_.size() > small_bytes_max) return large;
     std::string trial = message_;
-    return inflate_message(trial, small_bytes_max) == inflation_fault::too_large;
+    if (inflate_message(trial, small_bytes_max) == inflation_fault::too_large) return large;
+    return {memory_use::small_body, memory_->counts(trial.size()) ? trial.size() : 0};
 }
 
 bool websocket_connection::is_open() const noexcept {
@@ -202,10 +211,11 @@ asio::awaitable<void> websocket_connection::shutdown() {
 
 void websocket_connection::on_tick(clock::time_point now) {
     if (!is_open()) return;
-    // A large message must arrive within the time of a request body, because it holds memory.
+    // A counted message must arrive within the time of a request body, because it holds memory.
     const auto arrival_max =
         body_timeouts_max * transport_.connection().context.limits.body_timeout;
-    if (memory_->bytes() > 0 && now - large_message_since_ > arrival_max)
+    if (memory_->bytes() > 0) counted_since_ = std::min(counted_since_, now);
+    if (counted_since_ < now - arrival_max)
         return start_close(write_timeout, "the message did not arrive in time");
     if (!out().is_stuck(now, transport_.connection().context.limits.write_timeout))
         return keep_alive(now);

@@ -51,7 +51,7 @@ public:
     /// Valid until the next read().
     [[nodiscard]] std::string& message() noexcept { return message_; }
 
-    /// It counts a large message() until the next read(), or until the caller moves it away.
+    /// It counts message() until the next read(), or until the caller moves it away.
     [[nodiscard]] memory_charge& memory() noexcept { return *memory_; }
 
     /// Pauses the input until memory() holds the demand. Returns false if the connection is
@@ -100,7 +100,7 @@ public:
 private:
     [[nodiscard]] bool is_open() const noexcept;
     [[nodiscard]] bool pop_compressed_text();
-    [[nodiscard]] bool may_inflate_to_large() const;
+    [[nodiscard]] memory_demand inflation_demand() const;
     [[nodiscard]] bool decode_message();
     void on_read_error(const boost::system::error_code& ec);
     void send_close_frame(ending why);
@@ -113,7 +113,7 @@ private:
     std::optional<memory_charge> memory_; // Set by attach().
     const char* rejection_ = nullptr;
     clock::time_point silent_since_;
-    clock::time_point large_message_since_;
+    clock::time_point counted_since_ = clock::time_point::max(); // Of the current message.
     std::chrono::milliseconds silence_max_ = std::chrono::milliseconds::max();
     int unanswered_pings_ = 0;
     bool is_closing_ = false; // The server has started the closing handshake.

@@ -9,12 +9,13 @@ void websocket_transport::attach(std::unique_ptr<wire> connection, std::string e
     if (!early_input.empty()) store_input(std::move(early_input));
 }
 
-boost::system::error_code websocket_transport::receive() {
+boost::system::error_code websocket_transport::receive(std::size_t wanted_bytes) {
     idle_since_ = clock::time_point::max();
     if (connection_->has_timed_out()) return asio::error::timed_out;
     if (connection_->out.has_reply_backlog()) return asio::error::would_block;
     if (!input_.empty()) return {};
-    const wire::arrival received = connection_->read_now();
+    const wire::arrival received =
+        connection_->read_now(connection_->read_size(scratch::bytes, wanted_bytes));
     if (received.has_left) return asio::error::eof;
     if (received.bytes.empty()) return asio::error::would_block;
     store_input(std::string(received.bytes));

@@ -34,8 +34,9 @@ public:
         async_wait([this, token = std::weak_ptr(read_token_), buffers, done = std::move(handler)](
                        error_code = {}
                    ) mutable {
-            const error_code ec =
-                token.expired() ? error_code(boost::asio::error::operation_aborted) : receive();
+            const error_code ec = token.expired()
+                                      ? error_code(boost::asio::error::operation_aborted)
+                                      : receive(boost::asio::buffer_size(buffers));
             if (ec == boost::asio::error::would_block)
                 return async_read_some(buffers, std::move(done));
             done(ec, ec ? 0 : consume(boost::asio::buffer_copy(buffers, unread_input())));
@@ -80,7 +81,7 @@ private:
         );
     }
 
-    [[nodiscard]] error_code receive();
+    [[nodiscard]] error_code receive(std::size_t wanted_bytes);
     void store_input(std::string input);
     [[nodiscard]] boost::asio::const_buffer unread_input() const noexcept;
     std::size_t consume(std::size_t bytes) noexcept;

@@ -143,7 +143,7 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     for (const mebibytes of [15, 15, 15, 15, 10, 15]) stalled.push(await stallUpload(t, gateway, mebibytes));
     assert.equal(await publishChunked(gateway, "short", text(300_000)), 201);
     for (let page = 0; page < 3; page += 1) {
-      stalled.push(await stall(t, gateway, "GET /streams/history/events HTTP/1.1"));
+      stalled.push(await stall(t, gateway, `GET /streams/history/events?after=${page} HTTP/1.1`));
       await until(() => stalled.at(-1).readableLength > 0, "the reader to hold its page");
     }
 
@@ -205,10 +205,11 @@ describe("under a memory limit", { skip: needsMount() }, () => {
 
   it("a long-poll without a cursor skips no event for which there is no memory", async (t) => {
     const gateway = await startWithSlowClock(t, "--max-payload", "16MiB");
-    await publish(gateway, "large", text(13 * mebibyte), { headers: json });
+    await publish(gateway, "large", 1);
+    for (let event = 0; event < 5; event += 1) await publish(gateway, "held", text(13 * mebibyte + event), { headers: json });
     const stalled = [];
     for (const mebibytes of [13, 26, 39, 52, 65]) {
-      stalled.push(await stall(t, gateway, "GET /streams/large/events/1 HTTP/1.1"));
+      stalled.push(await stall(t, gateway, `GET /streams/held/events/${mebibytes / 13} HTTP/1.1`));
       await until(async () => {
         const hasResponded = stalled.at(-1).readableLength > 0;
         return hasResponded && Math.round((await heldBytes(gateway, "responses")) / mebibyte) === mebibytes;

@@ -88,7 +88,8 @@ describe("subscribers that stop reading", { skip: needsMount() }, () => {
     await until(() => metric(gateway, "streamld_memory_short"), "the shortage");
     assertProblem(await call(gateway, "GET", at("live", "/events"), { fresh: true }), 429, "too-many-requests");
     assert.equal((await call(gateway, "POST", at("live", "/events"), { body: "2", fresh: true })).status, 201);
-    assert.equal((await call(gateway, "GET", "/streamld/status", { fresh: true })).status, 200);
+    assert.match((await call(gateway, "GET", "/streamld/status", { fresh: true })).text, /"memory-short"/);
     await live.frames("live", 2);
+    assert.doesNotMatch(gateway.stderr, /--max-connections/);
   });
 });

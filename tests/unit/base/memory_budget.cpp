@@ -105,4 +105,72 @@ BOOST_AUTO_TEST_CASE(a_wait_ends_when_it_gives_up_or_another_thread_makes_room) 
     BOOST_TEST(second.bytes() == mebibyte);
 }
 
+BOOST_AUTO_TEST_CASE(a_body_that_turns_out_to_be_large_leaves_the_small_share_while_it_waits) {
+    BOOST_TEST(first.try_hold(upload(1)));
+    BOOST_TEST(second.try_hold({memory_use::small_body, 60'000}));
+    budget.set_free_bytes(0);
+    const auto checks_shares = [&](auto) {
+        BOOST_TEST(budget.used(memory_use::small_body) == 0U);
+        BOOST_TEST(budget.used(memory_use::paused) == 70'000U);
+        return true;
+    };
+    const memory_demand demand{memory_use::large_request, mebibyte, 0, 10'000};
+
+    BOOST_TEST(!loop.await(second.hold(demand, checks_shares)));
+    BOOST_TEST(budget.used(memory_use::paused) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_request_cannot_pause_with_bytes_that_the_budget_cannot_count) {
+    BOOST_TEST(first.try_hold(page(16)));
+    BOOST_TEST(third.try_hold({memory_use::paused, 32 * mebibyte}));
+    const auto cannot_pause = [&](std::size_t kept) {
+        const memory_demand demand{memory_use::response, mebibyte, 0, kept};
+        BOOST_TEST(!loop.await(second.hold(demand, [](auto) { return true; })));
+        return second.cannot_pause();
+    };
+
+    BOOST_TEST(cannot_pause(5000));
+    BOOST_TEST(!cannot_pause(4000));
+}
+
+BOOST_AUTO_TEST_CASE(a_pause_ends_when_its_input_no_longer_fits_in_the_measured_memory) {
+    BOOST_TEST(first.try_hold(page(16)));
+    BOOST_TEST(third.try_hold({memory_use::paused, 4 * mebibyte}));
+    const auto fills_memory = [&](auto) {
+        budget.set_free_bytes(0);
+        // This takes the overdraft, which would otherwise keep the pause going.
+        BOOST_TEST(third.try_hold({memory_use::paused, 4 * mebibyte, 1}));
+        return false;
+    };
+    const memory_demand demand{memory_use::response, mebibyte, 0, 100'000};
+
+    BOOST_TEST(!loop.await(second.hold(demand, fills_memory)));
+    BOOST_TEST(second.cannot_pause());
+}
+
+BOOST_AUTO_TEST_CASE(a_small_page_that_has_begun_goes_before_new_ones) {
+    BOOST_TEST(first.try_hold({memory_use::small_page, 16 * mebibyte - 10'000}));
+    BOOST_TEST(second.try_hold({memory_use::small_page, 10'000}));
+    const memory_demand demand{memory_use::small_page, 20'000};
+    streamld::tests::run_loop other_loop;
+    bool has_grown = false;
+    const auto grows_meanwhile = [&](auto) {
+        has_grown = other_loop.await(second.hold(demand, [](auto) { return true; }));
+        return true;
+    };
+
+    BOOST_TEST(!loop.await(third.hold(demand, grows_meanwhile)));
+    BOOST_TEST(has_grown);
+}
+
+BOOST_AUTO_TEST_CASE(small_holders_are_the_readers_that_hold_little) {
+    first.set(memory_use::response, 40'000);
+    second.set(memory_use::small_page, 20'000);
+    third.set(memory_use::small_body, 10'000);
+    BOOST_TEST(budget.used_by_small_holders() == 60'000U);
+
+    first.add(mebibyte);
+    BOOST_TEST(budget.used_by_small_holders() == 20'000U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

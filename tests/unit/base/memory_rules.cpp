@@ -31,8 +31,7 @@ struct rule_row {
 
 void check_rules(const std::vector<rule_row>& rows) {
     for (const rule_row& row : rows) {
-        const std::size_t total =
-            row.others + (row.demand.use == memory_use::window ? 0 : row.used);
+        const std::size_t total = row.others + (shares_capacity(row.demand.use) ? row.used : 0);
         const memory_state state{
             .capacity = 16 * mib,
             .total = total,
@@ -77,6 +76,9 @@ BOOST_AUTO_TEST_CASE(the_measured_memory_limits_large_work) {
         {.title = "beyond", .demand = {large_request, mib + 1}, .expected = over_measured_limit, .used = mib, .measured_free = mib},
         {.title = "an overdraft", .demand = {response, 2 * mib}, .expected = over_measured_limit, .used = 2 * mib, .held = mib, .measured_free = 0, .overdraft = overdraft_state::own},
         {.title = "a small request", .demand = {small_request, kib}, .expected = fits, .used = mib, .measured_free = 0},
+        {.title = "a small page within an eighth", .demand = {small_page, kib}, .expected = fits, .used = 2 * mib - kib, .measured_free = 0},
+        {.title = "one beyond it", .demand = {small_page, kib}, .expected = full, .used = 2 * mib, .measured_free = 0},
+        {.title = "paused work within an eighth", .demand = {paused, kib}, .expected = fits, .used = mib, .others = mib, .measured_free = 0},
     });
 }
 
@@ -87,7 +89,14 @@ BOOST_AUTO_TEST_CASE(each_use_has_a_share) {
         {.title = "a quarter", .demand = {small_request, kib}, .expected = fits, .used = 4 * mib - kib, .others = 20 * mib},
         {.title = "more than a quarter", .demand = {small_request, kib}, .expected = full, .used = 4 * mib, .others = 20 * mib},
         {.title = "a quarter for windows", .demand = {window, mib}, .expected = fits, .used = 3 * mib},
-        {.title = "no more for windows", .demand = {window, mib}, .expected = full, .used = 4 * mib},
+        {.title = "no more for windows", .demand = {window, mib}, .expected = full, .used = 4 * mib, .others = 5 * mib},
+        {.title = "a half for paused work", .demand = {paused, mib}, .expected = fits, .used = 7 * mib, .measured_free = 20 * mib},
+        {.title = "no more for it", .demand = {paused, mib}, .expected = full, .used = 8 * mib, .measured_free = 20 * mib},
+        {.title = "more with room", .demand = {paused, mib}, .expected = fits, .used = 31 * mib, .measured_free = 21 * mib},
+        {.title = "no room after an overdraft", .demand = {paused, mib}, .expected = full, .used = 8 * mib, .others = 20 * mib, .measured_free = 4 * mib},
+        {.title = "twice the capacity at most", .demand = {paused, mib}, .expected = full, .used = 32 * mib},
+        {.title = "a small body beside large work", .demand = {small_body, kib}, .expected = fits, .used = mib, .others = 20 * mib},
+        {.title = "small pages count", .demand = {small_page, kib}, .expected = full, .used = 16 * mib},
     });
 }
 
@@ -95,6 +104,8 @@ BOOST_AUTO_TEST_CASE(only_work_that_has_begun_overtakes_waiters) {
     check_rules({
         {.title = "a new page", .demand = {response, mib}, .expected = behind_waiters, .used = mib, .held = 64 * kib, .has_waiters = true},
         {.title = "a growing page", .demand = {response, mib}, .expected = fits, .used = mib, .held = 65 * kib, .has_waiters = true},
+        {.title = "a new small body", .demand = {small_body, 9 * kib}, .expected = behind_waiters, .used = mib, .has_waiters = true},
+        {.title = "a growing one", .demand = {small_body, 9 * kib}, .expected = fits, .used = mib, .held = 5 * kib, .has_waiters = true},
         {.title = "an upload", .demand = {large_request, mib}, .expected = fits, .used = mib, .has_waiters = true},
         {.title = "no room", .demand = {large_request, mib}, .expected = behind_waiters, .used = 16 * mib, .has_waiters = true},
     });
@@ -105,6 +116,7 @@ BOOST_AUTO_TEST_CASE(one_charge_at_a_time_has_the_overdraft) {
     check_rules({
         {.title = "an upload", .demand = {large_request, mib}, .expected = takes_overdraft, .used = 20 * mib},
         {.title = "a growing page", .demand = {response, 2 * mib}, .expected = takes_overdraft, .used = 20 * mib, .held = mib},
+        {.title = "a growing small body", .demand = {small_body, 9 * kib}, .expected = takes_overdraft, .used = 16 * mib, .held = 5 * kib},
         {.title = "during a turn", .demand = {large_request, mib}, .expected = overdraft_taken, .used = 17 * mib, .overdraft = taken},
         {.title = "after a turn", .demand = {large_request, mib}, .expected = takes_overdraft, .used = 17 * mib, .overdraft = turn_over},
         {.title = "much of it is used", .demand = {large_request, mib}, .expected = overdraft_taken, .used = 18 * mib, .overdraft = turn_over},

@@ -28,6 +28,9 @@ BOOST_AUTO_TEST_CASE(the_least_limit_on_the_way_counts) {
 
     std::ofstream{root / "memory/memory.limit_in_bytes"} << "1000000\n";
     BOOST_TEST(memory_limit(groups).value() == 1'000'000U);
+
+    std::ofstream{root / "service/memory.high"} << "500000\n";
+    BOOST_TEST(memory_limit(groups).value() == 500'000U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -16,9 +16,11 @@ memory_sample sample_of(std::int64_t process_percent, std::int64_t socket_bytes 
     return {.usage = {6400, 64 * process_percent, socket_bytes}, .capacity = 400};
 }
 
-memory_sample with_long_wait(memory_sample sample, std::size_t response_bytes) {
+memory_sample
+with_long_wait(memory_sample sample, std::size_t response_bytes, std::size_t small_bytes = 0) {
     sample.has_long_wait = true;
     sample.response_bytes = response_bytes;
+    sample.small_holder_bytes = small_bytes;
     return sample;
 }
 
@@ -46,7 +48,15 @@ BOOST_AUTO_TEST_CASE(each_threshold_has_its_action) {
         {"sockets have more above 70%", sample_of(70, 101), {859, true}},
         {"readers block nobody", only_full, {5120}},
         {"readers have a quarter", with_long_wait(sample_of(5), 100), {5120}},
-        {"readers have more", with_long_wait(sample_of(5), 101), {5120, false, eviction::stalled}},
+        {"readers have more",
+         with_long_wait(sample_of(5), 101),
+         {5120, false, eviction::large_holders}},
+        {"small holders have half",
+         with_long_wait(sample_of(5), 200, 100),
+         {5120, false, eviction::large_holders}},
+        {"small holders have more",
+         with_long_wait(sample_of(5), 200, 101),
+         {5120, false, eviction::stalled}},
     };
     for (const row& each : rows)
         BOOST_TEST((choose_actions(each.sample) == each.expected), each.title);

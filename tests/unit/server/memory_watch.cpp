@@ -47,6 +47,16 @@ BOOST_AUTO_TEST_CASE(socket_buffers_count_but_the_file_cache_does_not) {
     BOOST_TEST((evicts(2s) && !evicts(1s) && gate.is_short_of_memory()));
     poll(0, 100ms);
     BOOST_TEST((!evicts(3600s) && !gate.is_short_of_memory()));
+
+    std::ofstream{groups.root / "memory.high"} << 50 * percent;
+    poll(46, 100ms);
+    BOOST_TEST((budget->capacity < 17 * percent && gate.is_short_of_memory()));
+    for (const char* const name : {"memory.high", "memory.max"})
+        std::ofstream{groups.root / name} << "max";
+    poll(92, 100ms);
+    BOOST_TEST(budget->capacity < 17 * percent);
+    poll(92, 100ms);
+    BOOST_TEST((budget->capacity > 100 * percent && !gate.is_short_of_memory()));
 }
 
 // Sanitizers have allocators of their own.
