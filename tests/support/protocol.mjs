@@ -43,9 +43,10 @@ function requestOverHttp1(port, { method, path, headers, body, socketPath, fresh
  * - fresh: use a new connection.
  * - isLongLived: use a new connection for HTTP/1.1 only.
  * - isStreaming: the same, and the caller writes the body to `request`.
- * - socketPath: connect to this Unix socket.
+ * - socketPath: connect to this Unix socket. The default is the target's own, if it `prefersSocket`.
  */
-export function openRequest(target, options) {
+export function openRequest(target, given) {
+  const options = target.prefersSocket ? { socketPath: target.socketPath, ...given } : given;
   const needsHttp1 = Object.keys(options.headers ?? {}).some((name) => /^(connection|upgrade)$/i.test(name));
   if (needsHttp1 || !usesHttp2(target)) return requestOverHttp1(target.port, options);
   const address = options.socketPath ?? Number(target.port);

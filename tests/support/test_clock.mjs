@@ -1,6 +1,6 @@
 // A gateway whose clock the test controls, through preloaded/test_clock.cpp. Its timers run at a tenth of their speed, so they do not
-// expire while the machine is busy, and advance() makes them expire at once. The clock does not affect Postgres, the kernel's timers,
-// or the expiry of tokens.
+// expire while the machine is busy, and advance() makes them expire at once. It does not affect Postgres, the kernel's timers, or
+// the calendar, on which the times of events, retention by age and the expiry of tokens depend.
 
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
