@@ -15,7 +15,7 @@ import { assertPeak, heldBytes, inContainer, mebibyte } from "../../support/cont
 import { operatorFile } from "../../support/credentials.mjs";
 import { sendCrowd, unfinishedFrame, upgradeHeaders } from "../../support/crowd_clients.mjs";
 import { at, call, publish, publishBatch } from "../../support/http.mjs";
-import { metric } from "../../support/metrics.mjs";
+import { metric, readMetrics, sum } from "../../support/metrics.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { until } from "../../support/wait.mjs";
@@ -49,8 +49,8 @@ const kinds = {
   "streaming publishes": { request: (event) => upload("\n".repeat(event.length) + event, "?each=line") },
   "small WebSocket messages": { request: (event) => message(event) },
   "large WebSocket messages": { request: (event) => message(event.repeat(3)) },
-  "long-polls": { isLive: true, compression: gzip, request: () => ({ path: at("live", "/events?after=1&wait=60") }) },
-  "long-polls of a pattern": { isLive: true, compression: gzip, request: () => ({ path: "/events?match=liv*&wait=60" }) },
+  "long-polls": { isLive: true, isPoll: true, compression: gzip, request: () => ({ path: at("live", "/events?after=1&wait=60") }) },
+  "long-polls of a pattern": { isLive: true, isPoll: true, compression: gzip, request: () => ({ path: "/events?match=liv*&wait=60" }) },
   pages: { compression: gzip, request: (_, after) => ({ path: `${history}?after=${after}&limit=1`, repeats: 6 }) },
   downloads: { compression: gzip, request: (_, after) => ({ path: `${history}?after=${after}`, headers: { accept: "application/x-ndjson" } }) },
   SSE: { request: (_, after) => ({ path: `${history}?after=${after}`, headers: { accept: "text/event-stream" } }) },
@@ -81,10 +81,12 @@ function untilQuiet(gateway) {
   let before = "";
   let repeats = 0;
   return until(async () => {
-    const now = `${await heldBytes(gateway)} ${await metric(gateway, "streamld_events_delivered_total")}`;
+    const metrics = await readMetrics(gateway);
+    const progress = ["memory_reserved_bytes", "events_delivered_total", "refused_total"].map((name) => sum(metrics, `streamld_${name}`));
+    const now = `${progress} ${Math.round((await gateway.rss()) / mebibyte)}`;
     repeats = now === before ? repeats + 1 : 0;
     before = now;
-    return repeats === 5;
+    return repeats === 10;
   }, "the gateway to become quiet");
 }
 
@@ -108,18 +110,22 @@ async function measure(t, kind, transport, headers, eventBytes) {
     await until(async () => (await metric(gateway, "streamld_readers")) === count, "all readers");
     for (const bytes of [eventBytes, 480_000]) await publishBatch(gateway, "live", events(bytes));
   }
+  if (kind.isPoll)
+    await until(async () => (await metric(gateway, "streamld_readers")) === 0 && (await heldBytes(gateway)) < 10 * mebibyte, "the shared pages");
   await untilQuiet(gateway);
 
   await publish(gateway, "healthy", 1);
   assert.equal((await call(gateway, "GET", at("healthy", "/events"))).json.events.length, 1);
   await gateway.advance(3);
   await untilQuiet(gateway);
-  const kibibytes = ((await gateway.rss("RssAnon")) - idleBytes - (await heldBytes(gateway))) / count / 1024;
+  const budget = await metric(gateway, "streamld_memory_budget_bytes", { pool: "responses" });
+  // Beyond the budget, paused uploads over HTTP/1.1 count socket buffers, which are not part of the process.
+  const inKernel = transport.isHttp2 ? 0 : Math.max(0, (await heldBytes(gateway)) - (await heldBytes(gateway, "responses")) - 1.125 * budget);
+  const kibibytes = ((await gateway.rss("RssAnon")) - idleBytes - (await heldBytes(gateway)) + inKernel) / count / 1024;
   t.diagnostic(`${Math.round(kibibytes)} KiB per connection are not counted`);
   assert.ok(kibibytes < transport.kibibytesMax, `${kibibytes} KiB per connection`);
-  // Overdrafts and the shares of all uses add up to less than twice the budget.
-  const budget = await metric(gateway, "streamld_memory_budget_bytes", { pool: "responses" });
-  await assertPeak(t, gateway, idleTotal + 2 * budget + count * 1024 * transport.kibibytesMax);
+  // Overdrafts, paused input and the shares of all uses stay below three times the budget.
+  await assertPeak(t, gateway, idleTotal + 3 * budget + count * 1024 * transport.kibibytesMax);
 }
 
 describe("a crowd", { skip: needsMount() }, () => {
