@@ -41,8 +41,10 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     test(`small work does not wait for a crowd of large uploads without a length, over HTTP/${isHttp2 ? 2 : 1.1}`, async (t) => {
       const gateway = await startWithClock(t, inContainer(limit));
       const upload = { method: "POST", path: at("large", "/events"), headers: json, body: Buffer.from(text(200_000)) };
-      const sockets = await sendCrowd(t, gateway, { isHttp2 }, 1200, () => upload);
-      await until(() => metric(gateway, "streamld_refused_total", { limit: "memory" }), "more uploads than can pause");
+      const sockets = await sendCrowd(t, gateway, { isHttp2 }, isHttp2 ? 400 : 1200, () => upload);
+      // The HTTP/2 crowd is smaller, because its connections and their input would bring the process close to the limit.
+      if (isHttp2) await until(async () => (await heldBytes(gateway, "large_requests")) > 45 * mebibyte, "paused uploads");
+      else await until(() => metric(gateway, "streamld_refused_total", { limit: "memory" }), "more uploads than can pause");
       await until(async () => (await heldBytes(gateway, "small_requests")) < mebibyte, "the uploads to leave the small share");
 
       const body = text(60_000);
