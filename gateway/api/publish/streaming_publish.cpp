@@ -122,6 +122,8 @@ private:
         if (state == net::body_part::no_memory) throw memory_refusal(request_);
         splitter_.add(part);
         if (state == net::body_part::last) splitter_.finish();
+        may_have_event_ = state == net::body_part::last || part.find('\n') != std::string::npos ||
+                          part.find('\r') != std::string::npos;
         co_return state;
     }
 
@@ -135,7 +137,13 @@ private:
         if (std::exchange(has_progressed_, false)) progress_at_ = now;
         if (now - progress_at_ > large_line_timeout)
             throw problem(kind::invalid_request, 408, "a large event did not arrive in time");
-        const memory_demand demand = publish_demand(splitter_.buffered_bytes());
+        const std::size_t bytes = splitter_.buffered_bytes();
+        // An unfinished line depends on its writer, so it must not use the share of small
+        // publishes.
+        const memory_demand demand = may_have_event_ || bytes > small_bytes_max
+                                         ? publish_demand(bytes)
+                                         : memory_demand{memory_use::small_body, bytes};
+        if (!may_have_event_ && !http.memory().counts(bytes)) co_return;
         for (;;) {
             const bool has_memory = co_await http.hold_memory(demand);
             if (has_memory) co_return;
@@ -152,7 +160,7 @@ private:
         memory_charge& memory = request_.http->memory();
         const std::size_t bytes = splitter_.buffered_bytes();
         if (memory.counts(splitter_.capacity() - bytes)) splitter_.shrink();
-        const memory_use granted = memory.use();
+        const memory_use granted = is_small(memory.use()) ? memory_use::small_body : memory.use();
         memory.release();
         if (memory.counts(bytes) && !memory.try_hold({use_of_body(bytes), bytes}))
             memory.set(granted, bytes);
@@ -195,6 +203,7 @@ private:
     const publication& wanted_;
     event_splitter splitter_;
     streaming_writer writer_;
+    bool may_have_event_ = false; // The last part has ended a line.
     bool has_progressed_ = true;
     bool is_abandoned_ = false;
     std::int64_t last_stored_ = 0;

@@ -16,7 +16,7 @@ import { untilStalled } from "../../support/stalled_sockets.mjs";
 import { listedProblem, problemsOf } from "../../support/status.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
-import { until } from "../../support/wait.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 const limit = 128 * mebibyte;
@@ -80,6 +80,22 @@ describe("under a memory limit", { skip: needsMount() }, () => {
         assert.equal((await streamInfo(gateway, "burst")).head, (count * bytes) / 20_000);
         await becomesIdle(gateway);
       });
+
+  test("a small publish does not wait for streaming publishes whose lines are unfinished", async (t) => {
+    const gateway = await startWithClock(t, inContainer(limit));
+    const upload = { method: "POST", path: at("lines", "/events?each=line"), headers: { "content-type": "text/plain" }, body: "x".repeat(60_000) };
+    const budget = await budgetOf(gateway);
+    await sendCrowd(t, gateway, {}, 700, () => upload);
+    await until(async () => (await heldBytes(gateway, "small_requests")) > 0.9 * budget, "the lines to fill the budget");
+
+    // The writers wake up four times a second.
+    for (let round = 0; round < 5; round += 1) {
+      await gateway.advance(0.3);
+      await within(publish(gateway, "small", 1), "the small publish", 30);
+    }
+
+    assert.equal(await metric(gateway, "streamld_refused_total"), 0);
+  });
 
   test("streaming publishes that cannot pause are aborted, and the gateway keeps responding", async (t) => {
     const gateway = await startWithLimit(t, limit / 2);
