@@ -316,7 +316,9 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
     chunked_decoder decoder;
     for (;;) {
         std::string_view rest = input_;
+        const std::size_t capacity = heard_->body.capacity();
         const auto progress = decoder.feed(rest, heard_->body, bytes_max);
+        trim_if_grown(heard_->body, capacity);
         input_.erase(0, input_.size() - rest.size());
         free_empty_input();
         if (progress == chunked_decoder::progress::done) co_return body_state::ready;

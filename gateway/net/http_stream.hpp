@@ -6,6 +6,7 @@
 #include "net/address_counts.hpp"
 #include "net/request.hpp"
 #include "net/response.hpp"
+#include "net/sparse_buffer.hpp"
 #include "net/stream_writer.hpp"
 
 #include <chrono>
@@ -96,6 +97,15 @@ protected:
     [[nodiscard]] memory_demand part_demand(std::size_t arrived) const noexcept {
         const std::size_t bytes = memory_.bytes() + arrived;
         return {use_of_body(bytes + 1), bytes}; // A full read is usually followed by more.
+    }
+
+    /// A body that outgrows its buffer gets one of twice the size, often from pages that are
+    /// resident. The budget does not count the spare half, so it is released while memory is
+    /// scarce.
+    void trim_if_grown(std::string& body, std::size_t earlier_capacity) const noexcept {
+        if (body.capacity() != earlier_capacity && memory_.counts(body.capacity() - body.size()) &&
+            memory_.budget()->spare_bytes() == 0)
+            release_spare_pages(body);
     }
 
     /// The result of read_body_part() after hold_memory() has failed.

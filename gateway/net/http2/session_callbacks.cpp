@@ -1,7 +1,7 @@
 #include "net/http2/session_callbacks.hpp"
 
 #include "net/http2/connection.hpp"
-#include "net/http2/sparse_buffer.hpp"
+#include "net/sparse_buffer.hpp"
 
 #include <array>
 #include <cstdlib>

@@ -62,7 +62,9 @@ void stream::report_long_wait() {
 void stream::data_received(std::string_view bytes) {
     if (phase_ == phase::handling) {
         if (input_->is_dropped) return;
+        const std::size_t capacity = input_->body.capacity();
         input_->body += bytes;
+        trim_if_grown(input_->body, capacity);
         count_unread();
         wakeup_.notify();
     } else if (phase_ == phase::response_sent) {

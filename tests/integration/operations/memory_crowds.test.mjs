@@ -63,7 +63,7 @@ const kinds = {
 
 const sample = [
   "batch uploads, HTTP/1.1",
-  "small uploads, HTTP/2",
+  "uploads without a length, HTTP/2",
   "small WebSocket messages, HTTP/1.1",
   "long-polls, HTTP/2, compressed",
   "live SSE, TLS",
