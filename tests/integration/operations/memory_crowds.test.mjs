@@ -121,7 +121,10 @@ async function measure(t, kind, transport, headers, eventBytes) {
   await untilQuiet(gateway);
   const budget = await metric(gateway, "streamld_memory_budget_bytes", { pool: "responses" });
   // Beyond the budget, paused uploads over HTTP/1.1 count socket buffers, which are not part of the process.
-  const inKernel = transport.isHttp2 ? 0 : Math.max(0, (await heldBytes(gateway)) - (await heldBytes(gateway, "responses")) - 1.125 * budget);
+  // Each counts at most 128 KiB for them. The rest is the start of its body, which is in the process.
+  const pausedBytes = (await heldBytes(gateway)) - (await heldBytes(gateway, "responses")) - 1.125 * budget;
+  const pausedMax = count - (await metric(gateway, "streamld_refused_total")) - budget / (3 * eventBytes);
+  const inKernel = transport.isHttp2 ? 0 : Math.max(0, Math.min(pausedBytes, pausedMax * 128 * 1024));
   const kibibytes = ((await gateway.rss("RssAnon")) - idleBytes - (await heldBytes(gateway)) + inKernel) / count / 1024;
   t.diagnostic(`${Math.round(kibibytes)} KiB per connection are not counted`);
   assert.ok(kibibytes < transport.kibibytesMax, `${kibibytes} KiB per connection`);
