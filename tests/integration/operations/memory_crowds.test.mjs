@@ -116,8 +116,8 @@ async function measure(t, kind, transport, headers, eventBytes) {
 
   await publish(gateway, "healthy", 1);
   assert.equal((await call(gateway, "GET", at("healthy", "/events"))).json.events.length, 1);
-  // Growth also returns memory, and restarts that interval. No poll is waiting any longer.
-  await gateway.advance(kind.isPoll ? 16 : 3);
+  // Growth also returns memory, and restarts that interval. Polls and compression free their buffers after that.
+  await gateway.advance(kind.isPoll || headers ? 16 : 3);
   await untilQuiet(gateway);
   const budget = await metric(gateway, "streamld_memory_budget_bytes", { pool: "responses" });
   // Beyond the budget, paused uploads over HTTP/1.1 count socket buffers, which are not part of the process.
