@@ -85,7 +85,8 @@ problem unknown_method(std::string_view method, std::string_view path, const std
     if (method == "POST") detail += "; publish to /streams/{name}/events";
     if (method == "PUT" && path.starts_with("/streams/") && path.ends_with("/events"))
         detail += "; to publish a JSON file as one event, use curl --json @FILE instead of -T; to "
-                  "publish each line as a separate event, add ?each=line";
+                  "publish the input of curl -T - as one event or batch, add -X POST; to publish "
+                  "each line as a separate event, add ?each=line";
     problem refusal(kind::method_not_allowed, std::move(detail));
     refusal.with_allow(allow);
     return refusal;

@@ -4,6 +4,7 @@
 #include "api/http/problem.hpp"
 #include "api/http/request_id.hpp"
 #include "api/read/gap_answer.hpp"
+#include "base/ascii.hpp"
 #include "base/log.hpp"
 #include "delivery/sse_response.hpp"
 
@@ -62,6 +63,11 @@ net::response come_back_later(const problem& told) {
     return answer;
 }
 
+bool has_only_basic_credentials(const exchange& request) {
+    const std::string_view scheme = request.header("Authorization").value_or("").substr(0, 6);
+    return equals_ignoring_case(scheme, "Basic ") && !request.is_for_one_caller && !request.webhook;
+}
+
 net::response stale_absence(exchange& request) {
     constexpr auto detail = "the stream does not exist here, but its mirror or capture is stale, "
                             "so it may exist at the source; retry later";
@@ -77,6 +83,9 @@ net::response stale_absence(exchange& request) {
 [[gnu::noinline]] net::response answer_to(exchange& request, const std::exception_ptr& fault) {
     problem told = problem_of(request, fault);
     if (is_to_pass_on(request, told)) return told.with_status(425).to_response();
+    if (told.which() == kind::unauthorized && has_only_basic_credentials(request))
+        told.with_advice("Basic authentication is not supported, so a sender that cannot set this "
+                         "header must add access_token=<token> to its URL");
     const bool will_pass = told.status() == 503 || told.status() == 429;
     // With format=raw, an empty response would mean that the stream is complete.
     if (request.is_event_stream() && will_pass &&

@@ -25,7 +25,8 @@ using auth::right;
 constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
 constexpr std::string_view subscription_names[] = {"stream", "search", "after", "limit"};
 constexpr std::string_view publish_names[] = {
-    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each"};
+    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each", "status"};
+constexpr std::string_view publish_many_names[] = {"status"};
 constexpr std::string_view lease_names[] = {"ttl"};
 constexpr std::string_view stream_info_names[] = {"sync"};
 constexpr std::string_view one_event_names[] = {"format"};
@@ -141,7 +142,7 @@ const route table[] = {
     {"PUT", "/consumers/{c}", right::subscribe, pattern_names, save_pattern_consumer, work},
     {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
-    {"POST", "/events", right::publish, {}, publish_to_many, work},
+    {"POST", "/events", right::publish, publish_many_names, publish_to_many, work},
     {"GET", "/events/buckets", right::subscribe, pattern_bucket_names, get_buckets, work},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},

@@ -1,10 +1,10 @@
 #include "base/frequent_warning.hpp"
 
-#include "base/log.hpp"
-
 namespace streamld::log {
 
-void frequent_warning::happened(std::string_view area, std::string_view message) noexcept {
+void frequent_warning::happened(
+    std::string_view area, std::string_view message, const field& example
+) noexcept {
     constexpr std::chrono::steady_clock::duration interval = std::chrono::minutes{1};
     untold_.fetch_add(1, std::memory_order_relaxed);
     const auto now = std::chrono::steady_clock::now().time_since_epoch();
@@ -14,7 +14,7 @@ void frequent_warning::happened(std::string_view area, std::string_view message)
         !next_line_at_.compare_exchange_strong(next, (now + interval).count()))
         return;
     const std::uint64_t times = untold_.exchange(0, std::memory_order_relaxed);
-    write(level::warning, area, message, {{"times", times}});
+    write(level::warning, area, message, {example, {"times", times}});
 }
 
 } // namespace streamld::log

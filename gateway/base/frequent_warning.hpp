@@ -2,6 +2,8 @@
 // A warning about something that may happen a thousand times a second: written at once, and then at
 // most once a minute, with how often it has happened since. Any thread.
 
+#include "base/log.hpp"
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -11,7 +13,12 @@ namespace streamld::log {
 
 class frequent_warning {
 public:
-    void happened(std::string_view area, std::string_view message) noexcept;
+    /// `example` describes the occurrence that is logged.
+    void happened(
+        std::string_view area,
+        std::string_view message,
+        const field& example = optional_field("", "")
+    ) noexcept;
 
 private:
     std::atomic<std::chrono::steady_clock::rep> next_line_at_{0};

@@ -3,6 +3,8 @@
 #include "base/ascii.hpp"
 #include "base/char_set.hpp"
 
+#include <algorithm>
+
 namespace streamld {
 
 namespace {
@@ -43,6 +45,17 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
         if (high < 0 || low < 0) return std::nullopt;
         decoded += static_cast<char>(high * 16 + low);
         i += 2;
+    }
+    return decoded;
+}
+
+std::string form_decode(std::string_view text) {
+    std::string decoded;
+    while (!text.empty()) {
+        const std::size_t size = text.front() == '%' ? 3 : std::min(text.find('%'), text.size());
+        const auto part = percent_decode(text.substr(0, size), true);
+        decoded += part.value_or("%");
+        text.remove_prefix(part ? size : 1);
     }
     return decoded;
 }

@@ -10,6 +10,9 @@ namespace streamld {
 /// Decodes once; empty where it is malformed. `plus_is_space` for queries and forms.
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space);
 
+/// Decodes a field of a form. As in browsers, a `%` that starts no escape stands for itself.
+[[nodiscard]] std::string form_decode(std::string_view text);
+
 /// For URLs that we write: everything but unreserved characters is encoded.
 [[nodiscard]] std::string percent_encode(std::string_view text);
 

@@ -44,8 +44,11 @@ event_overhead(std::size_t events, std::size_t streams = 0) noexcept {
     return 192 * events + 512 * streams;
 }
 
-inline void count_event_memory(const exchange& request, std::size_t events) noexcept {
-    if (events > 1) request.http->memory().add(event_overhead(events));
+/// Each event has its own copy of a key that the request gives for all of them.
+inline void count_event_memory(
+    const exchange& request, std::size_t events, std::size_t key_bytes = 0
+) noexcept {
+    if (events > 1) request.http->memory().add(event_overhead(events) + events * key_bytes);
 }
 
 } // namespace streamld::api

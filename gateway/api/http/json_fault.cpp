@@ -37,6 +37,8 @@ constexpr sign beginnings[] = {
     {"\x28\xB5\x2F\xFD", compressed}, // Zstandard
     {"\x78\x9C", compressed},         // zlib
     {"PK\x03\x04", compressed},       // ZIP
+    {"\3757zXZ", compressed},         // xz
+    {"BZh9", compressed},             // bzip2
     {"%7B", encoded},
     {"%5B", encoded},
     {"```", "the text is a Markdown code block: send only its content"},
@@ -136,6 +138,10 @@ const char* cure_of(std::string_view text, std::size_t at) {
 }
 
 } // namespace
+
+bool is_compressed(std::string_view text) {
+    return find_sign(beginnings, text) == compressed;
+}
 
 std::string describe_fault(std::string_view text, const store::json_check& check) {
     std::string message = std::string(check.fault) + " at byte " + std::to_string(check.at);

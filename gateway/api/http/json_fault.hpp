@@ -10,6 +10,9 @@
 
 namespace streamld::api {
 
+/// True if the text begins like a file of a common compression format.
+[[nodiscard]] bool is_compressed(std::string_view text);
+
 /// "expected a member's name at byte 7; a comma stands before the end: leave it out". `text` is
 /// what `check` is of.
 [[nodiscard]] std::string describe_fault(std::string_view text, const store::json_check& check);

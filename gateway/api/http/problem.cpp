@@ -146,6 +146,11 @@ std::string problem::log_reason() const {
     );
 }
 
+problem& problem::with_advice(std::string_view advice) {
+    detail_.append("; ").append(advice);
+    return *this;
+}
+
 problem& problem::with_allow(std::string methods) {
     allow_ = std::move(methods);
     return *this;

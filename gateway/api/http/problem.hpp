@@ -104,6 +104,8 @@ public:
     problem& with_results(std::string json);
     /// Puts the number of a line of the request body before the detail.
     problem& with_line(std::size_t line);
+    /// Appends a remedy to the detail.
+    problem& with_advice(std::string_view advice);
     /// The same with another status.
     problem& with_status(int status);
 

@@ -1,5 +1,6 @@
 #include "api/publish/event_splitter.hpp"
 
+#include "api/http/json_fault.hpp"
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
@@ -45,8 +46,12 @@ std::string event_splitter::to_json_payload(std::string_view text, std::size_t l
         append_on_one_line(payload, text);
     } else if (store::is_utf8(text)) {
         append_json_string(payload, text);
+    } else if (line == 1 && is_compressed(text)) {
+        throw line_problem(
+            kind::invalid_payload, line, "the data is compressed; send it uncompressed"
+        );
     } else if (repairs_text_) {
-        if (first_repaired_line_ == 0) first_repaired_line_ = line;
+        if (repaired_lines_++ == 0) first_repaired_line_ = line;
         payload = to_json_payload(replace_invalid_utf8(text), line);
     } else {
         throw line_problem(

@@ -36,6 +36,8 @@ public:
     /// The number of the first line that was repaired, or 0.
     [[nodiscard]] std::size_t first_repaired_line() const noexcept { return first_repaired_line_; }
 
+    [[nodiscard]] std::size_t repaired_lines() const noexcept { return repaired_lines_; }
+
     void add(std::string_view piece);
 
     /// The input that next() has not returned yet.
@@ -69,6 +71,7 @@ private:
     std::size_t scanned_ = 0; // This many bytes of that line contain no line break.
     std::size_t lines_ = 0;
     std::size_t first_repaired_line_ = 0;
+    std::size_t repaired_lines_ = 0;
     bool repairs_text_ = false;
     bool follows_cr_ = false;
     bool is_finished_ = false;

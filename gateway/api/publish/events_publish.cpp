@@ -89,7 +89,7 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
         add_events(wanted, std::move(body), request.shard.settings);
-    count_event_memory(request, wanted.request.events.size());
+    count_event_memory(request, wanted.request.events.size(), wanted.key ? wanted.key->size() : 0);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer == nullptr || request.rights.allowed()) return;
@@ -132,10 +132,22 @@ answer_t publish_whole_body(exchange& request) {
     }
 }
 
+answer_t publish_body(exchange& request) {
+    return is_streaming_publish(request) ? publish_streaming(request) : publish_whole_body(request);
+}
+
+[[gnu::noinline]] answer_t publish_with_status_200(exchange& request) {
+    auto answer = co_await publish_body(request);
+    if (answer && answer->status < 300) answer->status = 200;
+    co_return answer;
+}
+
 } // namespace
 
 answer_t publish_events(exchange& request) {
-    return is_streaming_publish(request) ? publish_streaming(request) : publish_whole_body(request);
+    if (!request.query.empty() && wants_status_200(request.query))
+        return publish_with_status_200(request);
+    return publish_body(request);
 }
 
 } // namespace streamld::api

@@ -44,6 +44,19 @@ void require_writable(exchange& request, const addressed_event& found) {
     }
 }
 
+/// The budget always grants a request that is alone, but each stream needs about 1 KiB.
+void check_stream_count(const exchange& request, std::size_t streams) {
+    const memory_budget* const budget = request.http->memory().budget();
+    if (budget == nullptr) return;
+    const std::size_t streams_max = std::max<std::size_t>(10'000, budget->capacity / 1024);
+    if (streams <= streams_max) return;
+    throw problem(
+        kind::payload_too_large,
+        "under the gateway's memory limit, a request can name at most " +
+            std::to_string(streams_max) + " streams; send the lines in several requests"
+    );
+}
+
 /// Returns the batches in the order of their first lines.
 boost::asio::awaitable<std::vector<stream_batch>>
 read_batches(exchange& request, const store::append_request& options) {
@@ -59,6 +72,7 @@ read_batches(exchange& request, const store::append_request& options) {
         if (!found) continue;
         const std::size_t index = indexes.try_emplace(found->stream, batches.size()).first->second;
         if (index == batches.size()) {
+            check_stream_count(request, index + 1);
             require_writable(request, *found);
             batches.push_back({.stream = found->stream, .publish = options});
             batches.back().publish.stream = std::move(found->stream);
@@ -126,10 +140,11 @@ const problem* failure_to_report(std::span<const stream_batch> batches) noexcept
     return first;
 }
 
-net::response results_response(std::span<const stream_batch> batches, std::string results) {
+net::response
+results_response(std::span<const stream_batch> batches, std::string results, int status) {
     if (const problem* const failure = failure_to_report(batches))
         return problem(*failure).with_results(std::move(results)).to_response();
-    auto answer = json_answer(201);
+    auto answer = json_answer(status);
     json_object(answer.body).raw("results", results).close();
     if (std::ranges::all_of(batches, &store::append_outcome::replayed, &stream_batch::outcome))
         answer.set("Idempotency-Replayed", "true");
@@ -139,6 +154,7 @@ net::response results_response(std::span<const stream_batch> batches, std::strin
 } // namespace
 
 answer_t publish_to_many(exchange& request) {
+    const int status = wants_status_200(request.query) ? 200 : 201;
     const auto options = read_batch_options(request);
     const std::size_t bytes_max = request.shard.settings.body_bytes_max;
     if (!take_publish_body(request, bytes_max)) co_await read_body(request, bytes_max);
@@ -146,7 +162,7 @@ answer_t publish_to_many(exchange& request) {
     co_await check_batch_schemas(request, batches);
     co_await store_batches(request, batches);
     auto results = co_await encode_results(batches);
-    co_return results_response(batches, std::move(results));
+    co_return results_response(batches, std::move(results), status);
 }
 
 } // namespace streamld::api

@@ -4,8 +4,8 @@
 #include "api/http/json_fault.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
+#include "api/publish/form.hpp"
 #include "base/ascii.hpp"
-#include "base/percent_encoding.hpp"
 #include "base/text_file.hpp"
 #include "base/utf8.hpp"
 #include "encoding/cloud_event_rules.hpp"
@@ -26,7 +26,9 @@ void check_encoding(std::string_view content_encoding) {
     if (content_encoding.empty() || equals_ignoring_case(content_encoding, "identity")) return;
     throw problem(
         kind::unsupported_media_type,
-        "Content-Encoding is not supported; send the body uncompressed"
+        "Content-Encoding is not supported; send the body uncompressed, by turning off the "
+        "sender's "
+        "setting for compression, such as `compress`, `compression` or `content_encoding`"
     );
 }
 
@@ -195,24 +197,6 @@ void check_text(std::string_view text, const publication& wanted) {
         );
 }
 
-/// The value of a form that has nothing but the field `payload`, as webhooks send it.
-std::optional<std::string> payload_in_form(std::string_view form) {
-    constexpr std::string_view field = "payload=";
-    if (!form.starts_with(field) || form.find('&') != std::string_view::npos) return std::nullopt;
-    return percent_decode(form.substr(field.size()), true);
-}
-
-std::string open_form(std::string body, const settings& limits) {
-    if (auto payload = payload_in_form(body)) body = std::move(*payload);
-    if (body.size() > limits.payload_bytes_max)
-        throw problem(
-            kind::payload_too_large,
-            "the payload exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
-                " bytes"
-        );
-    return body;
-}
-
 /// Of a stream, without an event.
 void check_close(const publication& wanted) {
     if (wanted.key || wanted.is_snapshot)
@@ -247,6 +231,13 @@ read_publication(const net::request& head, const parameters& query, std::string_
     wanted.request.stream.append(stream);
     if (!has_default_options(head, query)) read_publish_options(head, query, wanted);
     return wanted;
+}
+
+bool wants_status_200(const parameters& query) {
+    const std::string* const status = query.find("status");
+    if (status != nullptr && *status != "200")
+        throw problem(kind::invalid_parameter, "`status` can only be 200; omit it for the default");
+    return status != nullptr;
 }
 
 std::size_t longest_body(const publication& wanted, const settings& limits) {
@@ -284,7 +275,8 @@ void add_events(publication& wanted, std::string body, const settings& limits) {
         throw problem(
             kind::invalid_payload, "the body is empty; send the event's payload as the request body"
         );
-    if (wanted.body == body_kind::form) body = open_form(std::move(body), limits);
+    if (wanted.body == body_kind::form)
+        body = form_to_payload(std::move(body), limits.payload_bytes_max);
     const auto text = without_byte_order_mark(body);
     const bool is_named_text = wanted.body == body_kind::text;
     if (is_named_text && is_json_in_text(text))
@@ -335,8 +327,8 @@ void check_payload(std::string_view json, const publication& wanted) {
         throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
     throw problem(
         kind::unsupported_media_type,
-        "a form is accepted only if its body is JSON or its only field is `payload` with a JSON "
-        "value: " +
+        "a form must be JSON, a lone field `payload` with a JSON value, or other fields such as "
+        "a=1&b=2: " +
             fault +
             "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"
     );

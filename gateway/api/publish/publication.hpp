@@ -20,7 +20,7 @@ namespace streamld::api {
 enum class body_kind {
     one_event,      // The body is the payload.
     text,           // text/plain: an object or array is JSON, the rest text.
-    form,           // What `curl -d` and webhooks send: JSON, or the field `payload` with it.
+    form,           // What `curl -d`, devices and webhooks send; see form.hpp.
     lines,          // NDJSON, a payload a line.
     envelope_lines, // NDJSON, {"payload":...,"key"?,"isSnapshot"?} a line.
     elements,       // A JSON array of payloads, for each=element or each=/pointer.
@@ -51,6 +51,9 @@ struct publication {
 /// What the head says of it: judged before the body is read.
 [[nodiscard]] publication
 read_publication(const net::request& head, const parameters& query, std::string_view stream);
+
+/// True for `status=200`, with which every successful publish responds with that status.
+[[nodiscard]] bool wants_status_200(const parameters& query);
 
 /// The most bytes that the body may have.
 [[nodiscard]] std::size_t longest_body(const publication& wanted, const settings& limits);

@@ -72,7 +72,10 @@ public:
     streaming_publish(exchange& request, const publication& wanted, split_format format)
         : request_(request), wanted_(wanted),
           splitter_(format, request.shard.settings.payload_bytes_max),
-          writer_(request, wanted.request) {}
+          writer_(request, wanted.request) {
+        // A log shipper repeats a refused batch forever, and each attempt stores its first lines.
+        if (format != split_format::sse) splitter_.repair_text();
+    }
 
     boost::asio::awaitable<void> run() {
         co_await writer_.hold_stream();
@@ -98,6 +101,8 @@ public:
         auto answer = json_answer(stored.count > 0 ? 201 : 200);
         json_object body(answer.body);
         add_stored_members(body.text("stream", wanted_.request.stream), stored);
+        if (const auto repaired = static_cast<std::int64_t>(splitter_.repaired_lines()))
+            body.number("repaired", repaired);
         if (wanted_.request.closes) body.boolean("closed", true);
         if (is_abandoned_) body.text("reason", "abandoned");
         body.close();
@@ -187,8 +192,16 @@ private:
     }
 
     bool add_next_event() {
+        const std::size_t repaired = splitter_.repaired_lines();
         auto next = splitter_.next();
         if (!next) return false;
+        if (splitter_.repaired_lines() != repaired)
+            request_.shared.repaired_text.happened(
+                "api",
+                "replaced invalid UTF-8 in a published line with U+FFFD; check the sender's "
+                "encoding",
+                {"stream", wanted_.request.stream}
+            );
         auto event = read_line(next->payload, next->line, wanted_, request_.shard.settings);
         if (!next->key.empty()) event.key = std::move(next->key);
         if (wanted_.request.ttl.count() > 0 && !event.key)

@@ -12,6 +12,7 @@
 #include "auth/authenticator.hpp"
 #include "auth/tickets.hpp"
 #include "base/background_service.hpp"
+#include "base/frequent_warning.hpp"
 #include "base/job_log.hpp"
 #include "buckets/scan_scheduler.hpp"
 #include "buckets/summary_cache.hpp"
@@ -67,6 +68,7 @@ struct shared_services {
     store_sampler sampler{service_engine};
     shared_limits limits;
     retention::lease_registry leases;
+    log::frequent_warning repaired_text;
     std::atomic<bool> is_leaving{false};  // SIGTERM has arrived, so /readyz fails.
     std::atomic<bool> is_draining{false}; // New work is rejected.
     std::atomic<std::uint64_t> last_reader_id{0};

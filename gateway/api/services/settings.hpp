@@ -15,7 +15,7 @@ namespace streamld::api {
 
 struct settings {
     std::size_t payload_bytes_max = std::size_t{1} << 20; // --max-payload
-    std::size_t batch_events_max = 10'000;                // --max-batch
+    std::size_t batch_events_max = 100'000;               // --max-batch
     std::size_t body_bytes_max = std::size_t{16} << 20;   // --max-body
     std::chrono::milliseconds heartbeat{15'000};          // --heartbeat
     std::chrono::milliseconds store_timeout{10'000};      // One read or write of the store.

@@ -28,7 +28,7 @@ const errors = [
   [["publish", "s", "--ndjson", "--key", "a\tb"], /--key must be/, "1\n"],
   [["publish", "s", "--type", "application/x-ndjson"], /use --ndjson instead/, "[\n1\n]"],
   [["publish", "s", "a", "--type", "multipart/form-data"], /--type 'multipart/],
-  [["publish", "s", "a=1", "--type", "application/x-www-form-urlencoded"], /--type 'application/],
+  [["publish", "s", "a", "--type", "application/x-www-form-urlencoded"], /--type 'application/],
   [["publish", "s", "a", "--type", "text"], /--type 'text'/],
   [["publish", "s", "1", "--if-match", "99"], /head of the stream is 3, which does not match --if-match/],
   [["publish", "s", "1", "--idempotency-key", "ä"], /--idempotency-key must be/],

@@ -52,8 +52,8 @@ describe("content types", () => {
     }
   });
 
-  test("a form that is no JSON is refused with a hint, other faults of the type are a 415", async () => {
-    const form = await post("refused-types", "a=1&b=2", { "content-type": "application/x-www-form-urlencoded" });
+  test("damaged JSON in a form is refused with a hint, other faults of the type are a 415", async () => {
+    const form = await post("refused-types", "{a:1}", { "content-type": "application/x-www-form-urlencoded" });
     assert.match(assertProblem(form, 415, "unsupported-media-type").detail, /--json/);
     for (const type of ["json", "application/", "/json", "application json", "a/b/c", "application/json; charset", ";"]) {
       assertProblem(await post("refused-types", "{}", { "content-type": type }), 415, "unsupported-media-type", type);

@@ -91,9 +91,9 @@ describe("a request", () => {
     }
   });
 
-  test("can have 10,000 streams, but no more", async () => {
+  test("can have 10,000 streams, and at most 100,000 events", async () => {
     const streams = streamNames("user", 10_000);
-    assert.match(assertProblem(await publishMany(gateway, eventsFor([...streams, "a"])), 413, "payload-too-large").detail, /^line 10001: /);
+    assert.match(assertProblem(await publishMany(gateway, eventsFor(Array(100_001).fill("a"))), 413, "payload-too-large").detail, /^line 100001: /);
     assertFirstEvents(await publishMany(overHttp(2, gateway), eventsFor(streams)), streams);
   });
 });

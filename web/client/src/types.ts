@@ -393,6 +393,8 @@ export interface StoredRange {
 /** The result of `publishEach`. */
 export interface PublishedRange extends StoredRange {
   readonly stream: string;
+  /** How many lines of a text response had invalid UTF-8, which the gateway replaced with U+FFFD. */
+  readonly repaired?: number;
   /** True if the call closed the stream. */
   readonly closed?: boolean;
   /** Present if the gateway had already closed the stream because this retry came too late. */

@@ -1,0 +1,89 @@
+// engines: sqlite postgres
+// builds: release
+// load: long
+//
+// A batch of the default maximum size, such as the full buffer of a log shipper.
+
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { assertPeak, becomesIdle, mebibyte, startWithLimit } from "../../support/container.mjs";
+import { startGateway } from "../../support/gateway.mjs";
+import { assertDense, assertProblem, at, call, publish, streamInfo } from "../../support/http.mjs";
+import { metric } from "../../support/metrics.mjs";
+import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
+import { needsMount } from "../../support/tools.mjs";
+import { openReader } from "../../support/transports.mjs";
+import { until } from "../../support/wait.mjs";
+
+const full = 100_000;
+const records = (count) => Array.from({ length: count }, (_, n) => `{"n":${n},"log":"${"x".repeat(100)}"}`);
+const sendLines = (gateway, lines) =>
+  call(gateway, "POST", at("logs", "/events"), { headers: { "content-type": "application/x-ndjson" }, body: lines.join("\n"), fresh: true });
+
+/** Publishes to another stream until `work` has ended, and returns its result. */
+async function whilePublishing(gateway, work) {
+  let isDone = false;
+  const result = work.finally(() => (isDone = true));
+  while (!isDone) await publish(gateway, "other", 1);
+  return result;
+}
+
+test("a full batch is stored, while other publishes succeed and subscribers get every event", async (t) => {
+  const gateway = await startGateway(t);
+  const readers = [
+    await openReader(gateway, "SSE", { stream: "logs", after: 0 }),
+    await openReader(gateway, "WebSocket", { stream: "logs", after: 0 }),
+    await openReader(gateway, "SSE", { path: "/events?match=log*&after=0" }),
+  ];
+  t.after(() => readers.map((reader) => reader.close()));
+  await until(async () => (await metric(gateway, "streamld_readers")) === readers.length, "the subscribers");
+
+  const answer = await whilePublishing(gateway, sendLines(gateway, records(full)));
+
+  assert.deepEqual(answer.json, { stream: "logs", first: 1, last: full });
+  for (const reader of readers) {
+    const sequences = [];
+    while (sequences.length < full) sequences.push((await reader.next()).event.sequence);
+    assertDense(sequences, 1, full);
+  }
+  assert.equal(await metric(gateway, "streamld_readers"), readers.length);
+});
+
+test("a full batch is atomic, as lines and as an array", async (t) => {
+  const gateway = await startGateway(t);
+  const sendArray = (count) => call(gateway, "POST", at("logs", "/events?each=element"), { body: `[${records(count)}]` });
+
+  assertProblem(await sendLines(gateway, [...records(full - 1), "{"]), 400, "invalid-payload");
+  assertProblem(await sendLines(gateway, records(full + 1)), 413, "payload-too-large");
+  assertProblem(await sendArray(full + 1), 413, "payload-too-large");
+
+  assert.deepEqual((await sendArray(full)).json, { stream: "logs", first: 1, last: full });
+});
+
+describe("in 128 MiB", { skip: needsMount() }, () => {
+  const limit = 128 * mebibyte;
+
+  test("full batches from several senders are stored or refused whole", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    const lines = records(full);
+
+    const answers = await whilePublishing(gateway, Promise.all(Array.from({ length: 4 }, () => sendLines(gateway, lines))));
+
+    const refused = answers.filter(({ status }) => status !== 201);
+    for (const answer of refused) assertProblem(answer, 429, "too-many-requests");
+    assert.equal((await streamInfo(gateway, "logs")).head, (answers.length - refused.length) * full);
+    await becomesIdle(gateway);
+    await assertPeak(t, gateway, limit);
+  });
+
+  test("POST /events can name 30,000 streams, but not one for each event of a full batch", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+
+    const refusal = await publishMany(gateway, eventsFor(streamNames("refused", full)));
+
+    assert.match(assertProblem(refusal, 413, "payload-too-large").detail, /at most 31402 streams/);
+    assert.equal((await call(gateway, "GET", "/streams")).json.streams.length, 0);
+    assert.equal((await publishMany(gateway, eventsFor(streamNames("user", 30_000)))).status, 201);
+    await assertPeak(t, gateway, limit);
+  });
+});
