@@ -22,7 +22,14 @@ async function openPage(t) {
   return page;
 }
 
-test("Python's handler stores the record that the page shows", openPage);
+test("Python's handler stores the record that the page shows, and also works without the subclass", async (t) => {
+  const page = await openPage(t);
+
+  await page.shell("sed 's/(Handler(/(logging.handlers.HTTPHandler(/' shop.py | python3");
+
+  const { payload } = await (await fetch(`${page.url()}/streams/app/events/2`)).json();
+  assert.deepEqual([payload.levelname, payload.msg, payload.args], ["ERROR", "no %s & no café", "('tea',)"]);
+});
 
 const asPlainLines = (config) => config.replace("/events", "/events?each=line").replace(/ *headers.*\n *body.*\n/, "");
 
@@ -34,7 +41,7 @@ for (const [format, edit, messageOf, replacement] of [
     const page = await openPage(t);
     const gateway = { port: Number(new URL(page.url()).port) };
     const config = edit(await readFile(`${page.dir}/streamld.conf`, "utf8"));
-    await writeFile(`${page.dir}/syslog-ng.conf`, `@version: 3.38\noptions { time-reopen(1); };\n${config}`);
+    await writeFile(`${page.dir}/syslog-ng.conf`, `@version: 3.38\n${config}`);
     await writeFile(`${page.dir}/app.log`, inLatin1(lines.slice(0, 600)));
     await page.start("syslog-ng", `${syslogNg} -F --no-caps -f $PWD/syslog-ng.conf -R $PWD/state -p $PWD/pid -c $PWD/control`);
     await reachesHead(gateway, "logs", 600);

@@ -41,15 +41,15 @@ bool is_lone_payload(std::string_view text) {
 bool is_form(std::string_view text) {
     if (is_lone_payload(text) || text.ends_with('&')) return false;
     bool has_value = false;
-    while (!text.empty()) {
-        const query_pair field = take_query_pair(text);
+    for (std::string_view rest = text; !rest.empty();) {
+        const query_pair field = take_query_pair(rest);
         if (!field.has_value || field.name.empty() || !is_alphanumeric_or("_.-[]+%", field.name) ||
             !percent_decode(field.name, true))
             return false;
         // The padding of Base64 does not count.
         has_value |= field.value.find_first_not_of('=') != std::string_view::npos;
     }
-    return has_value;
+    return has_value && text.find_first_of("\r\n") == std::string_view::npos;
 }
 
 /// Returns the fields in the order in which their names first appear.

@@ -139,7 +139,21 @@ describe("a form", () => {
 
   test("is not confused with damaged JSON or other text", async () => {
     const json = ["{temperature:21}", '{"query":"a=1&b=2"', "'{a=1}'", "payload={a:1}", "payload=%zz", "\ufeffpayload=1"];
-    const text = ["hello", "a=", "a=&b=", "=1", "a=1&b", "a=1&", "a=1&&b=2", "a%zz=1", "é=1", "cpu,host=a load=1", "YWJjZGU=", "YWJjZA=="];
+    const text = [
+      "hello",
+      "a=",
+      "a=&b=",
+      "=1",
+      "a=1&b",
+      "a=1&",
+      "a=1&&b=2",
+      "a=1\nb=2",
+      "a%zz=1",
+      "é=1",
+      "cpu,host=a load=1",
+      "YWJjZGU=",
+      "YWJjZA==",
+    ];
     for (const body of [...json, ...text])
       assert.match(assertProblem(await post("not forms", body, form), 415, "unsupported-media-type", body).detail, /--json/);
     assert.match(assertProblem(await post("not forms", "a=1&unit=%B0C", form), 415, "unsupported-media-type").detail, /`unit`.*UTF-8/);
