@@ -11,9 +11,26 @@
 
 namespace streamld {
 
+namespace {
+
+using observer = store::store_observer;
+
+[[gnu::cold]] std::vector<observer::grown_stream>
+heads_of(std::span<const observer::committed_append> appends) {
+    std::vector<observer::grown_stream> streams(appends.size());
+    for (std::size_t i = 0; i < appends.size(); ++i) {
+        streams[i].stream = appends[i].stream;
+        streams[i].head = appends[i].first + std::ssize(appends[i].events) - 1;
+    }
+    return streams;
+}
+
+} // namespace
+
 std::size_t fanout::add(hub& shard) {
     const std::lock_guard lock{mutex_};
     shards_.push_back(&shard);
+    has_memory_limit_ = shard.limits().memory != nullptr;
     return shards_.size() - 1;
 }
 
@@ -95,6 +112,12 @@ std::optional<commit_encoder> fanout::select_followed(std::span<const committed_
 }
 
 void fanout::committed(std::span<const committed_append> appends) noexcept {
+    // The frames of a huge batch, once for each format, could exceed a memory limit. Subscribers
+    // read such a commit from the store, as they do with that of another program.
+    const auto is_huge = [](const committed_append& append) {
+        return append.events.size() > 10'000;
+    };
+    if (has_memory_limit_ && std::ranges::any_of(appends, is_huge)) return grown(heads_of(appends));
     wake_feeds(appends);
     auto encoder = select_followed(appends);
     if (!encoder) return;

@@ -14,6 +14,7 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <mutex>
 #include <optional>
@@ -81,6 +82,7 @@ private:
     void wake_feeds(std::span<const Change> changes);
 
     capture_registry captures_;
+    std::atomic<bool> has_memory_limit_{false};
     std::mutex mutex_; // Guards the members below. It is not held during encoding.
     name_map<followed_stream> followed_;
     name_set_ptr stale_copies_ = std::make_shared<name_set>(std::vector<std::string>());

@@ -7,6 +7,7 @@
 #include "api/http/headers.hpp"
 #include "api/http/json_fault.hpp"
 #include "api/http/problem.hpp"
+#include "api/publish/batch_size.hpp"
 #include "base/ascii.hpp"
 #include "encoding/json_members.hpp"
 #include "store/common/json_text.hpp"
@@ -92,7 +93,9 @@ make_append(const exchange& request, const content_type& type, std::string body)
     append.closes = asks_to_close(request.request());
     if (body.empty()) return append;
     if (type.is_json())
-        append.events = messages_of(body, request.shard.settings);
+        parse_within_memory(request, body.size(), 0, [&](const settings& limits) {
+            append.events = messages_of(body, limits);
+        });
     else
         append.events.emplace_back(std::move(body));
     count_event_memory(request, append.events.size());

@@ -36,9 +36,11 @@ constexpr sign beginnings[] = {
     {"\x1F\x8B", compressed},         // gzip
     {"\x28\xB5\x2F\xFD", compressed}, // Zstandard
     {"\x78\x9C", compressed},         // zlib
+    {"\x78\x01", compressed},         // zlib, fastest
+    {"\x78\xDA", compressed},         // zlib, best
     {"PK\x03\x04", compressed},       // ZIP
     {"\3757zXZ", compressed},         // xz
-    {"BZh9", compressed},             // bzip2
+    {"BZh", compressed},              // bzip2
     {"%7B", encoded},
     {"%5B", encoded},
     {"```", "the text is a Markdown code block: send only its content"},

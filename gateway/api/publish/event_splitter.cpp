@@ -46,9 +46,11 @@ std::string event_splitter::to_json_payload(std::string_view text, std::size_t l
         append_on_one_line(payload, text);
     } else if (store::is_utf8(text)) {
         append_json_string(payload, text);
-    } else if (line == 1 && is_compressed(text)) {
+    } else if (line == 1 && (is_compressed(text) || text.find('\0') != std::string_view::npos)) {
         throw line_problem(
-            kind::invalid_payload, line, "the data is compressed; send it uncompressed"
+            kind::invalid_payload,
+            line,
+            "the data is compressed or binary; send uncompressed UTF-8 text"
         );
     } else if (repairs_text_) {
         if (repaired_lines_++ == 0) first_repaired_line_ = line;

@@ -5,6 +5,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
+#include "api/publish/batch_size.hpp"
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/event_broker.hpp"
 #include "api/publish/publication.hpp"
@@ -85,11 +86,14 @@ published(const std::string& stream, publish_form form, const store::append_outc
 /// Turns the body, which has arrived, into the events of `wanted`. `signer` may be null.
 void add_body(exchange& request, const auth::webhook_secret* signer, publication& wanted) {
     auto& body = request.http->body();
-    if (wanted.wants_cloud_events || request.header("ce-specversion"))
-        add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
-    else
-        add_events(wanted, std::move(body), request.shard.settings);
-    count_event_memory(request, wanted.request.events.size(), wanted.key ? wanted.key->size() : 0);
+    const std::size_t key_bytes = wanted.key ? wanted.key->size() : 0;
+    parse_within_memory(request, body.size(), key_bytes, [&](const settings& limits) {
+        if (wanted.wants_cloud_events || request.header("ce-specversion"))
+            add_cloud_events(wanted, request.request(), std::move(body), limits);
+        else
+            add_events(wanted, std::move(body), limits);
+    });
+    count_event_memory(request, wanted.request.events.size(), key_bytes);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer == nullptr || request.rights.allowed()) return;

@@ -4,6 +4,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
+#include "api/publish/batch_size.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
 #include "base/json_string.hpp"
@@ -44,17 +45,13 @@ void require_writable(exchange& request, const addressed_event& found) {
     }
 }
 
-/// The budget always grants a request that is alone, but each stream needs about 1 KiB.
-void check_stream_count(const exchange& request, std::size_t streams) {
+/// `stream_bytes` is what the streams of the request need so far.
+void check_event_count(
+    const exchange& request, std::size_t events, std::size_t body_bytes, std::size_t stream_bytes
+) {
     const memory_budget* const budget = request.http->memory().budget();
-    if (budget == nullptr) return;
-    const std::size_t streams_max = std::max<std::size_t>(10'000, budget->capacity / 1024);
-    if (streams <= streams_max) return;
-    throw problem(
-        kind::payload_too_large,
-        "under the gateway's memory limit, a request can name at most " +
-            std::to_string(streams_max) + " streams; send the lines in several requests"
-    );
+    if (budget != nullptr && events > events_within_memory(*budget, body_bytes, 0, stream_bytes))
+        throw problem(kind::payload_too_large, describe_events_within_memory(events - 1));
 }
 
 /// Returns the batches in the order of their first lines.
@@ -65,6 +62,7 @@ read_batches(exchange& request, const store::append_request& options) {
     std::unordered_map<std::string, std::size_t> indexes;
     constexpr std::size_t events_per_count = 256;
     std::size_t events = 0;
+    std::size_t stream_bytes = 0;
     time_slice slice;
     for (addressed_event_reader reader(body, request.shard.settings); !reader.is_done();) {
         if (slice.is_over()) co_await slice.yield();
@@ -72,15 +70,16 @@ read_batches(exchange& request, const store::append_request& options) {
         if (!found) continue;
         const std::size_t index = indexes.try_emplace(found->stream, batches.size()).first->second;
         if (index == batches.size()) {
-            check_stream_count(request, index + 1);
+            stream_bytes += 640 + 8 * (found->stream.size() + options.idempotency_key.size());
             require_writable(request, *found);
             batches.push_back({.stream = found->stream, .publish = options});
             batches.back().publish.stream = std::move(found->stream);
         }
         batches[index].publish.events.push_back(std::move(found->event));
         batches[index].lines.push_back(found->line);
+        check_event_count(request, ++events, body.size(), stream_bytes);
         // Requests take turns here, so each must count its events before the others continue.
-        if (++events % events_per_count != 0) continue;
+        if (events % events_per_count != 0) continue;
         const memory_demand demand{
             use_of_request(body.size()), body.size() + event_overhead(events, batches.size())};
         const bool has_memory = co_await request.http->hold_memory(demand);

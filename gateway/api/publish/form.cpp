@@ -64,7 +64,10 @@ std::vector<form_field> read_form_fields(std::string_view text, std::size_t byte
         bytes += (is_new ? name.size() : 0) + value.size() + 2;
         check_payload_size(bytes, bytes_max);
         if (indexes.size() > form_names_max)
-            throw problem(kind::payload_too_large, "a form can have at most 1000 different names");
+            throw problem(
+                kind::payload_too_large,
+                "a form can have at most " + std::to_string(form_names_max) + " different names"
+            );
         if (!store::is_utf8(name) || !store::is_utf8(value))
             throw problem_with_input(
                 kind::unsupported_media_type,

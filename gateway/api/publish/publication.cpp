@@ -27,8 +27,7 @@ void check_encoding(std::string_view content_encoding) {
     throw problem(
         kind::unsupported_media_type,
         "Content-Encoding is not supported; send the body uncompressed, by turning off the "
-        "sender's "
-        "setting for compression, such as `compress`, `compression` or `content_encoding`"
+        "sender's setting for it, such as `compress`, `compression` or `content_encoding`"
     );
 }
 

@@ -16,9 +16,9 @@ import { openReader } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 
 const full = 100_000;
-const records = (count) => Array.from({ length: count }, (_, n) => `{"n":${n},"log":"${"x".repeat(100)}"}`);
-const sendLines = (gateway, lines) =>
-  call(gateway, "POST", at("logs", "/events"), { headers: { "content-type": "application/x-ndjson" }, body: lines.join("\n"), fresh: true });
+const records = (count, bytes = 100) => Array.from({ length: count }, (_, n) => `{"n":${n},"log":"${"x".repeat(bytes)}"}`);
+const sendLines = (gateway, lines, query = "") =>
+  call(gateway, "POST", at("logs", `/events${query}`), { headers: { "content-type": "application/x-ndjson" }, body: lines.join("\n"), fresh: true });
 
 /** Publishes to another stream until `work` has ended, and returns its result. */
 async function whilePublishing(gateway, work) {
@@ -28,26 +28,30 @@ async function whilePublishing(gateway, work) {
   return result;
 }
 
-test("a full batch is stored, while other publishes succeed and subscribers get every event", async (t) => {
-  const gateway = await startGateway(t);
+async function assertDelivered(t, gateway, lines) {
   const readers = [
     await openReader(gateway, "SSE", { stream: "logs", after: 0 }),
+    await openReader(gateway, "SSE", { path: at("logs", "/events?after=0&where=/n>=0") }),
     await openReader(gateway, "WebSocket", { stream: "logs", after: 0 }),
     await openReader(gateway, "SSE", { path: "/events?match=log*&after=0" }),
   ];
   t.after(() => readers.map((reader) => reader.close()));
   await until(async () => (await metric(gateway, "streamld_readers")) === readers.length, "the subscribers");
 
-  const answer = await whilePublishing(gateway, sendLines(gateway, records(full)));
+  const answer = await whilePublishing(gateway, sendLines(gateway, lines));
+  await publish(gateway, "logs", { n: full });
 
   assert.deepEqual(answer.json, { stream: "logs", first: 1, last: full });
   for (const reader of readers) {
     const sequences = [];
-    while (sequences.length < full) sequences.push((await reader.next()).event.sequence);
-    assertDense(sequences, 1, full);
+    while (sequences.length <= full) sequences.push((await reader.next()).event.sequence);
+    assertDense(sequences, 1, full + 1);
   }
   assert.equal(await metric(gateway, "streamld_readers"), readers.length);
-});
+}
+
+test("a full batch is stored, while other publishes succeed and subscribers get every event", async (t) =>
+  assertDelivered(t, await startGateway(t), records(full)));
 
 test("a full batch is atomic, as lines and as an array", async (t) => {
   const gateway = await startGateway(t);
@@ -63,9 +67,32 @@ test("a full batch is atomic, as lines and as an array", async (t) => {
 describe("in 128 MiB", { skip: needsMount() }, () => {
   const limit = 128 * mebibyte;
 
+  test("subscribers in several formats get a full batch", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    await assertDelivered(t, gateway, records(full, 55));
+    await assertPeak(t, gateway, limit);
+  });
+
+  test("a batch that would not fit is refused with the cause, but those of Fluent Bit and Vector fit", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    const longKey = `?key=${"k".repeat(512)}`;
+    const append = { headers: { "content-type": "application/json" }, body: `[${records(full)}]` };
+
+    for (const refusal of [
+      await sendLines(gateway, records(full)),
+      await sendLines(gateway, records(full, 0), longKey),
+      await call(gateway, "PUT", "/durable/d", append),
+    ])
+      assert.match(assertProblem(refusal, 413, "payload-too-large").detail, /memory limit.*send smaller batches/);
+
+    for (const [lines, query] of [[records(18_000)], [records(43_000, 220)], [records(10_000, 1600), longKey]])
+      assert.equal((await sendLines(gateway, lines, query)).status, 201);
+    await assertPeak(t, gateway, limit);
+  });
+
   test("full batches from several senders are stored or refused whole", async (t) => {
     const gateway = await startWithLimit(t, limit);
-    const lines = records(full);
+    const lines = records(full, 55);
 
     const answers = await whilePublishing(gateway, Promise.all(Array.from({ length: 4 }, () => sendLines(gateway, lines))));
 
@@ -76,12 +103,12 @@ describe("in 128 MiB", { skip: needsMount() }, () => {
     await assertPeak(t, gateway, limit);
   });
 
-  test("POST /events can name 30,000 streams, but not one for each event of a full batch", async (t) => {
+  test("POST /events can name 30,000 streams, but not 100,000, or as many with long names", async (t) => {
     const gateway = await startWithLimit(t, limit);
 
-    const refusal = await publishMany(gateway, eventsFor(streamNames("refused", full)));
+    for (const streams of [streamNames("refused", full), streamNames("x".repeat(400), 30_000)])
+      assert.match(assertProblem(await publishMany(gateway, eventsFor(streams)), 413, "payload-too-large").detail, /memory limit/);
 
-    assert.match(assertProblem(refusal, 413, "payload-too-large").detail, /at most 31402 streams/);
     assert.equal((await call(gateway, "GET", "/streams")).json.streams.length, 0);
     assert.equal((await publishMany(gateway, eventsFor(streamNames("user", 30_000)))).status, 201);
     await assertPeak(t, gateway, limit);

@@ -60,6 +60,7 @@ describe("invalid UTF-8 with each=line", () => {
       [gzipSync("one\ntwo\n"), {}, 400, /^line 1: .*compressed/],
       [gzipSync("one\ntwo\n"), typed("text/plain"), 400, /^line 1: .*compressed/],
       [latin1("\xfd7zXZ\0\0"), {}, 400, /^line 1: .*compressed/],
+      [latin1("\x92\xd7\0log\n"), {}, 400, /^line 1: .*binary/],
       [latin1('"Ren\xe9"\n'), ndjson, 400, /^line 1: .*Latin-1/],
       [latin1("data: Ren\xe9\n\n"), typed("text/event-stream"), 400, /^line 1: .*UTF-8/],
       [latin1("\xe9".repeat(6000)), {}, 413, /^line 1: .*16384 bytes/],
