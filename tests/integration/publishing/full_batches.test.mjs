@@ -31,7 +31,7 @@ async function whilePublishing(gateway, work) {
 async function assertDelivered(t, gateway, lines) {
   const readers = [
     await openReader(gateway, "SSE", { stream: "logs", after: 0 }),
-    await openReader(gateway, "SSE", { path: at("logs", "/events?after=0&where=/n>=0") }),
+    await openReader(gateway, "SSE", { path: at("logs", `/events?after=0&where=/log=${JSON.parse(lines[0]).log}`) }),
     await openReader(gateway, "WebSocket", { stream: "logs", after: 0 }),
     await openReader(gateway, "SSE", { path: "/events?match=log*&after=0" }),
   ];
@@ -39,7 +39,7 @@ async function assertDelivered(t, gateway, lines) {
   await until(async () => (await metric(gateway, "streamld_readers")) === readers.length, "the subscribers");
 
   const answer = await whilePublishing(gateway, sendLines(gateway, lines));
-  await publish(gateway, "logs", { n: full });
+  await publish(gateway, "logs", lines[0]);
 
   assert.deepEqual(answer.json, { stream: "logs", first: 1, last: full });
   for (const reader of readers) {
