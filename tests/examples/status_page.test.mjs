@@ -11,11 +11,13 @@ import { describe, it } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { assertAccessible } from "../browser/support/accessibility.mjs";
 import { sharedBrowser } from "../support/browser.mjs";
+import { makeCertificate } from "../support/certificate.mjs";
 import { startGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { configuration } from "../support/manual_site.mjs";
 import { namedBlock } from "../support/named_block.mjs";
-import { plainNginx } from "../support/proxies.mjs";
+import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { deleteStream, setRule, trimmedTo } from "../support/retention.mjs";
 import { seedChecks } from "../support/status_page.mjs";
 import { until } from "../support/wait.mjs";
@@ -80,11 +82,15 @@ describe("the status page", () => {
     const gateway = await startGateway(t);
     await check(gateway, "api");
     const locations = namedBlock(guidePath, "site").match(/^location = .*/gm);
-    const settings = namedBlock("docs/operations/production.md", "nginx").match(/^ {4}proxy_.*/gm);
-    const proxy = await plainNginx(t, gateway, { server: [...settings, ...locations].join("\n").replaceAll("8080", gateway.port) });
+    const block = changed(configuration("nginx", "host"), [
+      ["include /etc/nginx/snippets/streamld-*.conf;", locations.join("\n")],
+      ["127.0.0.1:8080", `127.0.0.1:${gateway.port}`],
+    ]);
+    const proxy = await startServer(t, {}, async (server) => runPastedBlock.nginx(server, block, await makeCertificate(server.folder)));
+    const visit = (path) => open(t, `https://localhost:${proxy.port}${path}`, { ignoreHTTPSErrors: true });
 
-    await shows(await open(t, proxy.base), "#summary", "1 service up");
-    const dashboard = await open(t, `${proxy.base}/dashboard`);
+    await shows(await visit("/"), "#summary", "1 service up");
+    const dashboard = await visit("/dashboard");
     await dashboard.getByRole("link", { name: "Streams" }).first().click();
     await dashboard.getByText("status.checks").first().click();
     await dashboard.locator(".event__number").first().waitFor();

@@ -11,7 +11,7 @@ import { makeCertificate } from "../support/certificate.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
 import { configuration } from "../support/manual_site.mjs";
 import { namedBlock } from "../support/named_block.mjs";
-import { changed, manualBlock, runPastedBlock, startServer } from "../support/proxies.mjs";
+import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { shows } from "../support/web_page.mjs";
 
 const path = "docs/guides/login.md";
@@ -26,7 +26,7 @@ async function startSiteWithLogin(t) {
   const proxy = await startServer(t, {}, async (server) => {
     const block = changed(configuration("nginx", "path"), [
       ["127.0.0.1:8080", new URL(guide.url()).host],
-      ["proxy_http_version", `${manualBlock("nginx-login")} proxy_http_version`],
+      ["#login ", ""],
       ["/etc/nginx/htpasswd", server.write("htpasswd", "alice:{PLAIN}secret\n")],
       ["server_name", `location = /orders.html { alias ${server.write("orders.html", page)}; } server_name`],
     ]);

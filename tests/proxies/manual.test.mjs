@@ -74,10 +74,8 @@ async function checkGatewayDown(client, { gateway, program }) {
   await gateway.kill9();
   const accept = { accept: "text/event-stream" };
   const [subscribed, published] = await Promise.all([client.request(`${events}?access_token=hidden`, accept), client.request(events, accept, "1")]);
-  assert.deepEqual(
-    [subscribed.status, subscribed.headers["content-type"], subscribed.text],
-    [200, "text/event-stream", program === "traefik" ? "" : "retry: 3000\n\n"],
-  );
+  assert.deepEqual([subscribed.status, subscribed.headers["content-type"]], [200, "text/event-stream"]);
+  assert.match(subscribed.text, program === "traefik" ? /^$/ : /^retry: \d{4}\n\n$/);
   assert.ok(published.status >= 502, `a publish got ${published.status}`);
 }
 

@@ -1,6 +1,7 @@
 // A proxy and its gateway, configured as in docs/operations/proxies.md. Only host names, ports and file paths are replaced.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
@@ -32,7 +33,9 @@ export const needsProxy = (program) => program === "traefik" && lacksTraefik;
 
 /** The edits that the manual describes under "... under a path". `lines` is the block of that section. */
 const prefixEdits = {
-  nginx: (lines) => [["location / {\n        proxy_pass http://streamld;", lines]],
+  nginx: (command, block) => [
+    [block, execFileSync("sh", ["-c", command.replace(" -i", "").replace(/ \S+\n$/, "")], { input: block, encoding: "utf8" })],
+  ],
   caddy(lines, block) {
     const [directive] = upstreamParts.caddy.exec(block);
     return [[directive, changed(lines, [["reverse_proxy ...", directive]])]];

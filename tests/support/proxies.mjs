@@ -28,7 +28,7 @@ export function changed(text, changes) {
   let result = text;
   for (const [from, to] of changes) {
     assert.ok(result.includes(from), `the configuration has "${from}"`);
-    result = result.replaceAll(from, to);
+    result = result.replaceAll(from, () => to);
   }
   return result;
 }

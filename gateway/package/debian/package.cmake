@@ -28,6 +28,7 @@ foreach(library IN ITEMS libre2 liburing)
   streamld_debian_file(/usr/share/doc/${library}-dev/copyright usr/share/doc/streamld RENAME copyright.${library})
 endforeach()
 install(DIRECTORY "${made}/manual/" DESTINATION usr/share/doc/streamld COMPONENT debian EXCLUDE_FROM_ALL)
+streamld_debian_file("${made}/nginx.conf" usr/share/streamld)
 streamld_debian_file("${completion}/streamld.bash" usr/share/bash-completion/completions RENAME streamld)
 streamld_debian_file("${completion}/_streamld" usr/share/zsh/vendor-completions)
 
