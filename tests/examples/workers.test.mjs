@@ -98,6 +98,27 @@ test("the workers guide", async (t) => {
   });
 });
 
+test("one worker serves all tenants, with a guard and a visible lag", async (t) => {
+  const replace = {
+    "python3 ": `${python} `,
+    "```sh background=worker": "```sh skip",
+    "```text output=worker": "```text",
+    "streamld consumers orders": ":",
+  };
+  const page = await openManualPage(t, "docs/guides/workers.md", { replace });
+  await usePythonClient(page);
+  const consumer = async () => JSON.parse(await page.shell("streamld consumers all-invoices --json"));
+
+  await page.run();
+  await until(async () => (await consumer()).offset === 2, "the saved offset");
+  await page.stop("invoices");
+  await page.shell(`sqlite3 -cmd '.timeout 5000' streamld.db "UPDATE invoices SET total = 0"`);
+
+  assert.equal((await consumer()).lag, 2);
+  assert.match(await page.shell("curl -f $STREAMLD_URL/streams/all-invoices/retention"), /"guard":"consumers"|"guardConsumers":true/);
+  assert.equal(await page.shell(`sqlite3 -cmd '.timeout 5000' streamld.db "SELECT count(*) FROM streamld_capture_problems"`), "0\n");
+});
+
 test("standby workers", async (t) => {
   const database = await freshDatabase();
   const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} ` };
@@ -117,7 +138,7 @@ test("standby workers", async (t) => {
   await stopAt(page, 2);
   await prints(page, "second", /starting after event 2/);
   await page.stop("second");
-  await page.run();
+  await page.run({ until: "Serve all tenants with one worker" });
   await prints(page, "worker", /acquired the lock\nstarting after event 2/);
   await page.start("second", `LOCK_DATABASE_URL='${database.url}' ${python} locked_worker.py orders receipts`);
   await prints(page, "second", /^waiting for the lock\n$/);

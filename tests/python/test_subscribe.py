@@ -93,6 +93,17 @@ class Subscribe(ClientCase):
             self.assertEqual(len(list(events)), 1090)
         self.assertEqual((events.incomplete, len(logs.output)), (("trimmed",), 1))
 
+    def test_a_star_is_part_of_the_name_and_is_reported_once(self):
+        first, second = f"{self.stream}.*", f"*.{self.stream}"
+        self.client.publish(first, 1)
+        self.client.publish(f"{self.stream}.north", 2)
+        with self.assertLogs("streamld") as logs:
+            self.assertEqual(payloads(self.client.subscribe(first, after=0, follow=False)), [1])
+            self.assertEqual(payloads(self.client.consume(first, "worker", follow=False)), [1])
+            self.assertEqual(payloads(self.client.consume(second, "worker", follow=False)), [])
+            self.assertEqual(payloads(self.client.subscribe(f"{self.stream}.north", after=0, follow=False)), [2])
+        self.assertEqual([record.args for record in logs.records], [(first,), (second,)])
+
     def test_a_long_search_is_finished(self):
         self.client.publish_each(self.stream, [{"n": 1}, *[0] * 110_000])
         events = self.client.subscribe(self.stream, last=2, where="/n=1", follow=False)

@@ -7,6 +7,7 @@ loop that ends early leaves nothing to clean up.
 from collections import deque
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timezone
+from functools import lru_cache
 from typing import Literal
 
 from ._errors import AbandonedError
@@ -28,6 +29,15 @@ def find_table_end(events: Iterable[Event], page_end: int) -> int:
     return page_end
 
 
+@lru_cache(maxsize=1000)  # Each name is reported once.
+def warn_of_literal_star(stream: str) -> None:
+    logger.warning(
+        "streamld reads only the stream with the exact name %r, because the Python client has no patterns; "
+        "to process the rows of all tenants, capture the table into one more stream",
+        stream,
+    )
+
+
 class Reader:
     """Its state changes only after a complete response, so an interrupted read can be repeated."""
 
@@ -46,6 +56,8 @@ class Reader:
         self.position: int | None = None
         self.incomplete: tuple[str, ...] = ("rows-lost",) if start.get("allowLostRows") else ()
         self.page: JsonObject = {}  # The newest page, without its events.
+        if "*" in stream:
+            warn_of_literal_star(stream)
 
     @property
     def latest_through(self) -> int | None:
