@@ -41,7 +41,8 @@ constexpr cause_description descriptions[] = {
     {connection_limit, down, "the database has reached its connection limit",
      "close other sessions, or raise the limit of the role or the server"},
     {permission_denied, down, "the database role lacks a required permission",
-     "grant the gateway's role its privileges again; the gateway's log names the object"},
+     "as the owner of the schema, run the script of `streamld sql --engine postgres --roles`, and "
+     "grant streamld_gateway to the gateway's role; the gateway's log names the object"},
     {read_only, down, "the database is read-only at the moment", check_database},
     {out_of_resources, down, "the database has insufficient resources", check_database},
     {storage_error, down, "the database reported a storage error", check_database},
@@ -76,6 +77,8 @@ constexpr cause_description descriptions[] = {
     {file_inaccessible, down, "the database file cannot be read or written at the moment",
      check_database},
     {value_too_large, errc::too_large, "the value is larger than the store can hold", "send less"},
+    {statement_failed, down, "a statement has failed",
+     "read the cause in the gateway's log, and check your own triggers on streamld's tables"},
     {long_read, errc::busy, "another program keeps a read transaction open", end_transaction},
 };
 // clang-format on

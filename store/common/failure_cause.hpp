@@ -21,7 +21,7 @@ enum class failure_cause {
     open_transaction, capture_backlog, notifications_lost, pooled_listener,
     // SQLite
     file_locked, file_full, file_damaged, file_replaced, file_inaccessible, value_too_large,
-    long_read,
+    statement_failed, long_read,
 };
 
 // clang-format on

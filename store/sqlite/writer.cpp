@@ -249,7 +249,7 @@ void writer::roll_back(bool keeps_connection) noexcept {
 std::exception_ptr writer::recover(const error& fault) noexcept {
     roll_back(is_transient(fault));
     if (fault.which() == errc::full) tell_.disk_is_full();
-    engine_.incidents.job_failed({work_kind::commit}, fault, fault.detail());
+    engine_.incidents.job_failed({work_kind::commit}, fault, classify(fault).for_log());
     engine_.incidents.note_failure({work_kind::write}, fault);
     return std::make_exception_ptr(classify(fault));
 }

@@ -25,7 +25,8 @@ async function freshFile() {
 async function assertSqliteSettings(project, path) {
   await project.call("begin");
   assert.match((await run("sqlite3", [path, "BEGIN IMMEDIATE"])).stderr, /database is locked/);
-  assert.equal(await project.call("busy_timeout"), 5000);
+  assert.equal(await project.call("pragma", "busy_timeout"), 5000);
+  assert.equal(await project.call("pragma", "wal_autocheckpoint"), 0);
   await project.call("commit");
 }
 

@@ -124,7 +124,7 @@ std::uint64_t copy_store(
         copy_bytes(*from, made.name(), watch);
         leave_wal_mode(made.name());
     } catch (const storage_fault& fault) {
-        throw error(fault.which(), store + " was not copied to " + file + ": " + fault.detail());
+        throw error(fault.which(), store + " was not copied to " + file + ": " + fault.for_log());
     }
     take_permissions(store, made.name());
     make_durable(made.name());

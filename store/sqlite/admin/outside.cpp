@@ -84,7 +84,7 @@ held_snapshot::held_snapshot(connection& db) : db_(db) {
 error fault_at(const std::string& path, const storage_fault& fault) {
     if (fault.which() == errc::corrupt)
         return error(errc::corrupt, path + " is not a SQLite database, or it is damaged");
-    return error(fault.which(), path + ": " + fault.detail());
+    return error(fault.which(), path + ": " + fault.for_log());
 }
 
 std::unique_ptr<connection> open_store_to_read(const std::string& path) {

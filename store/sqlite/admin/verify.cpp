@@ -1,6 +1,7 @@
 #include "store/sqlite/admin/verify.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
+#include "store/sqlite/append/staging_merge.hpp"
 #include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/stream_table.hpp"
@@ -64,7 +65,7 @@ private:
         } catch (const storage_fault& fault) {
             if (is_stopped_) throw error(errc::closed, "stopped");
             if (fault.which() == errc::busy) throw;
-            report_.add_fault(at + " cannot be read: " + fault.detail());
+            report_.add_fault(at + " cannot be read: " + fault.for_log());
         }
     }
 

@@ -111,7 +111,7 @@ void checkpointer::serve() {
         } catch (const error& fault) {
             db_.reset();
             if (is_closed) return;
-            incidents_.job_failed({work_kind::checkpoint}, fault, fault.detail());
+            incidents_.job_failed({work_kind::checkpoint}, fault, classify(fault).for_log());
             wait(tick);
         }
     }

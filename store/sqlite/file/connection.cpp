@@ -53,6 +53,10 @@ failure_cause cause_of(int result) noexcept {
         return failure_cause::file_locked;
     case SQLITE_TOOBIG:
         return failure_cause::value_too_large;
+    case SQLITE_ERROR:
+    case SQLITE_CONSTRAINT:
+    case SQLITE_MISMATCH:
+        return failure_cause::statement_failed;
     default:
         return failure_cause::file_inaccessible;
     }
@@ -244,7 +248,12 @@ bool connection::roll_back() noexcept {
 }
 
 void connection::fail(int result) const {
-    throw storage_fault(cause_of(result));
+    const failure_cause cause = cause_of(result);
+    // These two causes cover many errors, which only SQLite's message tells apart.
+    if (cause != failure_cause::statement_failed && cause != failure_cause::file_inaccessible)
+        throw storage_fault(cause);
+    const bool is_latest = sqlite3_extended_errcode(raw_) == result;
+    throw storage_fault(cause, is_latest ? sqlite3_errmsg(raw_) : sqlite3_errstr(result));
 }
 
 } // namespace streamld::store::sqlite

@@ -29,7 +29,8 @@ namespace streamld::store::sqlite {
 /// SQLite itself failed, as opposed to a check of ours: whatever transaction was open is over.
 class storage_fault : public classified_error {
 public:
-    explicit storage_fault(failure_cause cause) : classified_error(cause) {}
+    explicit storage_fault(failure_cause cause, std::string database_message = {})
+        : classified_error(cause, std::move(database_message)) {}
 
     storage_fault(errc code, const std::string& detail)
         : classified_error(classify(error(code, detail))) {}

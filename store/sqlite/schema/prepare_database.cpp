@@ -110,7 +110,7 @@ std::string for_operator(const error& fault, const std::string& path) {
     const std::string obstacle = obstacle_at(path);
     if (!obstacle.empty()) return obstacle;
     if (fault.which() == errc::unavailable) return path + " cannot be opened for writing";
-    return path + ": " + fault.detail();
+    return path + ": " + classify(fault).for_log();
 }
 
 /// Also creates the file, and refuses one that this program cannot use.

@@ -65,7 +65,7 @@ void watcher::run() {
             has_missed_ = true;
             facts_ = {};
             elapsed_since_ = clock::now() - facts_.elapsed;
-            engine_.incidents.job_failed({work_kind::file_watch}, fault, fault.detail());
+            engine_.incidents.job_failed({work_kind::file_watch}, fault, classify(fault).for_log());
             // Continuous writes must not make this loop spin.
             std::this_thread::sleep_for(std::chrono::milliseconds(50));
         }

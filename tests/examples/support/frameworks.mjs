@@ -3,7 +3,7 @@
 //
 //   add_migration VERSION OPERATIONS     writes the next migration file
 //   migrate VERSION, roll_back VERSION   runs the framework's migrations
-//   begin, busy_timeout, commit          uses a transaction as the application does
+//   begin, pragma NAME, commit           uses a transaction as the application does
 //   describe_schema                      returns what autogenerate or a schema dump finds (not in Django)
 
 import { spawn } from "node:child_process";

@@ -10,7 +10,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { operatorFile } from "../../support/credentials.mjs";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
-import { fill, publish } from "../../support/http.mjs";
+import { assertProblem, at, call, fill, publish } from "../../support/http.mjs";
 import { run, sqliteOk } from "../../support/process.mjs";
 import { samplePath } from "../../support/releases.mjs";
 import { python } from "../../support/tools.mjs";
@@ -138,4 +138,16 @@ test("commands with --store read a file in format 1 without changing it", async 
     assert.match((await runToEnd([...args, "--store", path])).stderr, /must be migrated/);
 
   assert.ok(readFileSync(path).equals(before));
+});
+
+test("the log has SQLite's message for an application's trigger that fails, but a client does not", async (t) => {
+  const gateway = await startGateway(t);
+  await runApplication(gateway.path, "CREATE TRIGGER mine AFTER INSERT ON streamld_stream BEGIN INSERT INTO audit VALUES (1); END");
+
+  const { detail } = assertProblem(await call(gateway, "POST", at("s", "/events"), { body: "1" }), 503, "store-unavailable");
+
+  assert.doesNotMatch(detail, /audit|cannot be read/);
+  await until(() => /a statement has failed: no such table: main\.audit/.test(gateway.stderr), "the message in the log");
+  await runApplication(gateway.path, "DROP TRIGGER mine");
+  await publish(gateway, "s", 1);
 });

@@ -6,7 +6,7 @@ from alembic import command
 from alembic.autogenerate import compare_metadata
 from alembic.config import Config
 from alembic.migration import MigrationContext
-from capture_alembic import include_name, use_begin_immediate
+from capture_alembic import disable_checkpoints, include_name, use_begin_immediate
 from commands import serve, store
 from sqlalchemy import MetaData, create_engine
 from sqlalchemy.orm import Session
@@ -14,6 +14,7 @@ from sqlalchemy.orm import Session
 engine = create_engine(store.replace("sqlite:", "sqlite:///").replace("postgres://", "postgresql://"))
 if engine.name == "sqlite":
     use_begin_immediate(engine)
+    disable_checkpoints(engine)
 folder = Path("migrations/versions")
 folder.mkdir(parents=True)
 Path("migrations/env.py").write_text("""
@@ -52,6 +53,6 @@ serve(
     roll_back=lambda version: command.downgrade(config, version),
     begin=session.connection,
     commit=session.commit,
-    busy_timeout=lambda: session.connection().exec_driver_sql("PRAGMA busy_timeout").scalar(),
+    pragma=lambda name: session.connection().exec_driver_sql(f"PRAGMA {name}").scalar(),
     describe_schema=describe_schema,
 )

@@ -43,5 +43,5 @@ serve(
     roll_back=migrate,
     begin=atomic.__enter__,
     commit=lambda: atomic.__exit__(None, None, None),
-    busy_timeout=lambda: connection.cursor().execute("PRAGMA busy_timeout").fetchone()[0],
+    pragma=lambda name: connection.cursor().execute(f"PRAGMA {name}").fetchone()[0],
 )

@@ -28,7 +28,7 @@ commands = {
   roll_back: migrate,
   begin: -> { connection.begin_db_transaction },
   commit: -> { connection.commit_db_transaction },
-  busy_timeout: -> { connection.select_value("PRAGMA busy_timeout") },
+  pragma: ->(name) { connection.select_value("PRAGMA #{name}") },
   describe_schema: -> { ActiveRecord::SchemaDumper.dump(owner, StringIO.new).string },
 }
 
