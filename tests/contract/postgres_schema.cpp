@@ -118,15 +118,14 @@ BOOST_AUTO_TEST_CASE(script_leaves_what_the_gateway_leaves) {
     const store_fixture opened(other.url());
 }
 
-BOOST_AUTO_TEST_CASE(script_can_be_run_once_and_spoils_nothing) {
+BOOST_AUTO_TEST_CASE(only_the_script_with_roles_can_be_repeated) {
     make_roles();
     const std::string before = owner.value(everything);
 
     plain_postgres again{database.url()};
-    BOOST_CHECK_THROW(
-        again.run(schema_text("postgres", schema_part::tables_and_roles)), sql_failure
-    );
+    BOOST_CHECK_THROW(again.run(schema_text("postgres")), sql_failure);
     again.run("ROLLBACK");
+    make_roles();
     BOOST_TEST(owner.value(everything) == before);
 }
 

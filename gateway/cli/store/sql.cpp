@@ -17,7 +17,8 @@ gateway needs no privilege to create database objects.
 
 options:
   --engine NAME  the database engine: sqlite or postgres
-  --roles        also create the roles streamld_publisher, streamld_reader and streamld_gateway
+  --roles        also add or repair the roles streamld_publisher, streamld_reader and
+                 streamld_gateway; this script can be repeated, and keeps an existing store
                  (Postgres only)
   --additions    print the SQL that migrates an existing schema to the format of this version
                  (Postgres only); as with `streamld migrate`, gateways can keep running unless
@@ -44,7 +45,7 @@ int run_sql(const invocation& call) {
     if (has_roles && is_addition)
         throw usage_error(
             "--additions cannot be combined with --roles; the migration preserves existing "
-            "privileges"
+            "privileges, and the script of --roles alone adds the roles to an existing store"
         );
     store::schema_part part = store::schema_part::tables;
     if (has_roles) part = store::schema_part::tables_and_roles;

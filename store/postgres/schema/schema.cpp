@@ -45,14 +45,22 @@ namespace {
 constexpr int oldest_server = 130000;
 
 // to_regclass() uses a cache that can miss what was committed during the wait for the schema lock.
-constexpr const char* count_meta_tables = R"(
-SELECT count(*)
+constexpr const char* find_meta_table = R"(
+SELECT c.relowner::regrole::text, has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE n.nspname = 'streamld' AND c.relname = 'meta')";
 
-constexpr const char* creation_advice = "; as the database owner, run: streamld sql --engine "
-                                        "postgres | psql -v ON_ERROR_STOP=1 <database>";
+std::string roles_advice(const blocking_connection& db, const std::string& owner) {
+    return "; as " + owner +
+           ", run: streamld sql --engine postgres --roles | psql -v ON_ERROR_STOP=1 <database>; "
+           "then grant the role streamld_gateway to " +
+           db.user();
+}
+
+std::string creation_advice(const blocking_connection& db) {
+    return roles_advice(db, "the database owner");
+}
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
 void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
@@ -74,14 +82,15 @@ void require_privilege_to_create(blocking_connection& db) {
     const std::string missing = "the streamld schema is missing, and ";
     if (is_read_only_session(db))
         throw db.refusal(
-            errc::unavailable, missing + "the server is read-only at the moment" + creation_advice
+            errc::unavailable,
+            missing + "the server is read-only at the moment" + creation_advice(db)
         );
     const result may_create = db.ask("SELECT has_database_privilege(current_database(), 'CREATE') "
                                      "OR to_regnamespace('streamld') IS NOT NULL");
     if (!may_create.one<bool>())
         throw db.refusal(
             errc::foreign,
-            missing + "the role " + db.user() + " may not create it" + creation_advice
+            missing + "the role " + db.user() + " may not create it" + creation_advice(db)
         );
 }
 
@@ -94,7 +103,7 @@ void create_schema(blocking_connection& db) {
         db.run_script("COMMIT");
     } catch (const error& fault) {
         if (fault.which() != errc::foreign) throw;
-        throw error(errc::foreign, fault.detail() + creation_advice);
+        throw error(errc::foreign, fault.detail() + creation_advice(db));
     }
 }
 
@@ -161,7 +170,14 @@ bool is_read_only_session(blocking_connection& db) {
 }
 
 int read_format(blocking_connection& db) {
-    if (db.ask(count_meta_tables).one<std::int64_t>() == 0) return 0;
+    const result found = db.ask(find_meta_table);
+    if (found.rows() == 0) return 0;
+    if (const auto [owner, is_readable] = found.one<std::string, bool>(); !is_readable)
+        throw db.refusal(
+            errc::foreign,
+            "permission denied for the schema streamld to the role " + db.user() +
+                roles_advice(db, "its owner " + owner)
+        );
     const std::string text =
         db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'")
             .first<std::string>()
@@ -248,12 +264,12 @@ void require_openable(const dsn& where, std::chrono::milliseconds patience) {
 }
 
 std::string schema_script(bool with_roles) {
-    std::string script =
+    const std::string header =
         "-- Creates the streamld schema. The role that runs this script will own it:\n"
-        "--   streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 <database>\n\n";
-    script += begin_schema_change + sql_file("create.sql");
-    if (with_roles) script.append("\n").append(sql_file("roles.sql"));
-    return script + "\nCOMMIT;\n";
+        "--   streamld sql --engine postgres" +
+        std::string(with_roles ? " --roles" : "") + " | psql -v ON_ERROR_STOP=1 <database>\n\n";
+    return header + begin_schema_change + sql_file(with_roles ? "roles.sql" : "create.sql") +
+           "\nCOMMIT;\n";
 }
 
 std::string additions_script() {

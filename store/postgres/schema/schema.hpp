@@ -24,7 +24,7 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
 
 [[nodiscard]] bool is_read_only_session(blocking_connection& db);
 
-/// Returns 0 if there is no schema. Throws if the format is unknown.
+/// Returns 0 if there is no schema. Throws if the format is unknown, or the role may not read it.
 [[nodiscard]] int read_format(blocking_connection& db);
 
 /// A revision is a version of the functions within the current format; see sql/update.sql.
@@ -50,7 +50,7 @@ std::string prepare_database(
 /// Throws unless the database has a store, in any format, or this role can create one.
 void require_openable(const dsn& where, std::chrono::milliseconds patience);
 
-/// The script that creates the schema in one transaction.
+/// The script that creates the schema in one transaction. With roles, it accepts an existing store.
 [[nodiscard]] std::string schema_script(bool with_roles);
 
 /// The script that migrates an existing schema in one transaction. It is safe to run it again.

@@ -1,23 +1,85 @@
--- Roles with minimal privileges. Run this file as the owner of the schema, with permission to create roles. It is safe to
--- run it again. The roles cannot log in, so grant them to your own: GRANT streamld_publisher TO my_application;
+-- Creates the store if it is missing, and adds or repairs three roles with minimal privileges. It is safe to run it again.
+-- The roles cannot log in, so grant them to your own: GRANT streamld_publisher TO my_application;
 
-DO $$
+DO $checks$
 DECLARE
+    owners constant regrole[] := ARRAY(
+        SELECT unnest(ARRAY[c.relowner, n.nspowner])
+        FROM pg_namespace AS n
+        LEFT JOIN pg_class AS c ON c.relnamespace = n.oid AND c.relname = 'meta'
+        WHERE n.nspname = 'streamld');
+    other regrole := (SELECT owner FROM unnest(owners) AS owner WHERE NOT pg_has_role(owner, 'USAGE') LIMIT 1);
+    missing constant text[] := ARRAY(
+        SELECT name FROM unnest('{streamld_publisher,streamld_reader,streamld_gateway}'::text[]) AS name WHERE to_regrole(name) IS NULL);
     wanted text;
 BEGIN
-    FOREACH wanted IN ARRAY ARRAY['streamld_publisher', 'streamld_reader', 'streamld_gateway'] LOOP
+    -- Without these checks, GRANT would only warn.
+    IF other IS NOT NULL THEN
+        RAISE EXCEPTION 'streamld: the store belongs to the role %; run this script as that role, or let an administrator run: GRANT % TO %',
+            other, other, quote_ident(current_user);
+    ELSIF owners = '{}' AND NOT has_database_privilege(current_database(), 'CREATE') THEN
+        RAISE EXCEPTION 'streamld: this role may not create the schema streamld; let the owner of the database run: GRANT CREATE ON DATABASE % TO %',
+            quote_ident(current_database()), quote_ident(current_user);
+    END IF;
+
+    FOREACH wanted IN ARRAY missing LOOP
         BEGIN
             EXECUTE format('CREATE ROLE %I NOLOGIN', wanted);
         EXCEPTION
-            -- The role exists, or another session has just created it.
+            -- Another session has just created it.
             WHEN duplicate_object OR unique_violation THEN
                 NULL;
+            WHEN insufficient_privilege THEN
+                RAISE EXCEPTION 'streamld: this role may not create roles; run this script again after an administrator has run: CREATE ROLE %',
+                    array_to_string(missing, '; CREATE ROLE ');
         END;
+    END LOOP;
+
+    IF owners[1] IS NULL THEN
+        EXECUTE $create$
+\ir create.sql
+$create$;
+    ELSIF EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'schema_version' AND value::text <> '2') THEN
+        RAISE EXCEPTION 'streamld: the store has another format; run streamld migrate STORE, and then this script again';
+    END IF;
+END
+$checks$;
+
+GRANT USAGE ON SCHEMA streamld TO streamld_publisher, streamld_reader, streamld_gateway;
+
+-- A gateway can serve, import and mirror, but cannot change the schema. Of the captures' objects, it gets the same as from
+-- capture/install.sql. That excludes their trigger functions, which run as the owners of the captured tables.
+DO $$
+DECLARE
+    command text;
+BEGIN
+    FOR command IN
+        -- After a restore without privileges, every role may call every function. A capture relies on that only for
+        -- functions that have their caller's privileges.
+        SELECT format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', oid::regprocedure)
+        FROM pg_proc
+        WHERE pronamespace = 'streamld'::regnamespace AND pg_has_role(proowner, 'USAGE') AND prokind = 'f'
+            AND proacl IS NULL AND (prosecdef OR proname NOT LIKE 'capture%')
+        UNION ALL
+        SELECT format('GRANT EXECUTE ON FUNCTION %s TO streamld_gateway', oid::regprocedure)
+        FROM pg_proc
+        WHERE pronamespace = 'streamld'::regnamespace AND pg_has_role(proowner, 'USAGE') AND prokind = 'f'
+            AND (proname NOT LIKE '%capture%' OR prosecdef AND prorettype <> 'trigger'::regtype)
+        UNION ALL
+        SELECT format('GRANT SELECT ON %s TO streamld_gateway', oid::regclass)
+        FROM pg_class
+        WHERE relnamespace = 'streamld'::regnamespace AND pg_has_role(relowner, 'USAGE') AND relkind IN ('r', 'v')
+            AND (relname NOT LIKE 'capture%' OR relname IN ('capture', 'capture_condition', 'capture_problems', 'capture_status'))
+    LOOP
+        EXECUTE command;
     END LOOP;
 END
 $$;
-
-GRANT USAGE ON SCHEMA streamld TO streamld_publisher, streamld_reader, streamld_gateway;
+GRANT INSERT, UPDATE ON streamld.meta, streamld.stream_identity, streamld.stream_head, streamld.attribute TO streamld_gateway;
+GRANT INSERT, DELETE ON streamld.event, streamld.idempotency TO streamld_gateway;
+GRANT INSERT, UPDATE, DELETE ON streamld.consumer, streamld.key_expiry, streamld.pattern_consumer TO streamld_gateway;
+GRANT INSERT ON streamld.journal_queue TO streamld_gateway;
+GRANT SELECT, USAGE ON streamld.journal_serial TO streamld_gateway;
 
 -- A publisher cannot read events.
 GRANT EXECUTE ON FUNCTION
@@ -35,12 +97,3 @@ TO streamld_publisher;
 -- A reader changes nothing. save_offset() must be granted separately, because it can advance any consumer's offset.
 GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer, streamld.retention, streamld.schemas TO streamld_reader;
 GRANT EXECUTE ON FUNCTION streamld.text_of(bytea), streamld.latest(text) TO streamld_reader;
-
--- A gateway can serve, import and mirror, but cannot change the schema.
-GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA streamld TO streamld_gateway;
-GRANT SELECT ON ALL TABLES IN SCHEMA streamld TO streamld_gateway;
-GRANT INSERT, UPDATE ON streamld.meta, streamld.stream_identity, streamld.stream_head, streamld.attribute TO streamld_gateway;
-GRANT INSERT, DELETE ON streamld.event, streamld.idempotency TO streamld_gateway;
-GRANT INSERT, UPDATE, DELETE ON streamld.consumer, streamld.key_expiry, streamld.pattern_consumer TO streamld_gateway;
-GRANT INSERT ON streamld.journal_queue TO streamld_gateway;
-GRANT SELECT, USAGE ON streamld.journal_serial TO streamld_gateway;

@@ -4,7 +4,7 @@
 // Stores in format 2 whose retention view and function lack close_after.
 
 import assert from "node:assert/strict";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ import { readSample, samplePath } from "../../support/releases.mjs";
 import { rulePath, setRule } from "../../support/retention.mjs";
 import { command, exportOf } from "../../support/transfer.mjs";
 
-const roles = readFileSync(new URL("../../../store/postgres/sql/roles.sql", import.meta.url), "utf8");
+const roles = await command(["sql", "--engine", "postgres", "--roles"]);
 
 async function assertWhole(store) {
   await command(["verify", store]);

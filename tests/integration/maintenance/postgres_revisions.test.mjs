@@ -20,8 +20,8 @@ import { assertDenseChart } from "../reading/fleet.mjs";
 
 const sources = new URL("../../../store/postgres/sql/", import.meta.url);
 const read = (folder, name) => readFileSync(new URL(name, folder), "utf8");
-const roles = read(sources, "roles.sql");
 const printedSql = (...flags) => command(["sql", "--engine", "postgres", ...flags]);
+const roles = await printedSql("--roles");
 const dumpOf = (release) => forThisVersion(readSample(release, "postgres.sql"));
 
 // The application owns the schema `public`, and `streamld capture` installs and updates its own objects.
