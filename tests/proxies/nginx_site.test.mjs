@@ -81,7 +81,7 @@ test("a rolling restart under a path refuses no publish, and each reader gets ea
   for (const { numbers } of readers) assertDense(numbers, 1, sent.length);
 });
 
-test("a publish that a gateway has received is sent again only with a key, and a Durable Streams append never", async (t) => {
+test("a publish that a gateway has received is sent again only with a key, and never if that key would not protect it", async (t) => {
   // Each stand-in refuses the first attempt as a gateway does while it shuts down, and dies after it has received a retry.
   let retries = [];
   const standIn = async () => {
@@ -102,7 +102,9 @@ test("a publish that a gateway has received is sent again only with a key, and a
   };
 
   assert.deepEqual(await keysOf(events("crash")), [undefined]);
-  assert.deepEqual(await keysOf("/live/durable/s"), [undefined]);
+  for (const path of ["/live/durable/s", "/live/events-durable/s"]) assert.deepEqual(await keysOf(path), [undefined]);
+  for (const headers of [{ "ce-id": "1" }, { "content-type": "application/cloudevents+json" }])
+    assert.deepEqual(await keysOf(events("s"), headers), [undefined]);
   assert.deepEqual([...new Set(await keysOf(events("s"), { "idempotency-key": "own" }))], ["own"]);
   const keys = await keysOf(events("s"));
   assert.ok(keys.length > 1 && keys.every((key) => key?.length === 32 && key === keys[0]), `${keys}`);
