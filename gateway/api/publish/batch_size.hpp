@@ -46,7 +46,8 @@ void parse_within_memory(
     try {
         parse(lowered);
     } catch (problem& refusal) {
-        if (refusal.which() == kind::payload_too_large)
+        if (refusal.detail().find("limit of " + std::to_string(events_max) + ' ') !=
+            std::string::npos)
             refusal.with_advice(describe_events_within_memory(events_max));
         throw;
     }

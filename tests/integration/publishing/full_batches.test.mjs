@@ -12,8 +12,8 @@ import { assertDense, assertProblem, at, call, publish, streamInfo } from "../..
 import { metric } from "../../support/metrics.mjs";
 import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
 import { needsMount } from "../../support/tools.mjs";
-import { openReader } from "../../support/transports.mjs";
-import { until } from "../../support/wait.mjs";
+import { readEach } from "../../support/transports.mjs";
+import { until, workloadSeconds } from "../../support/wait.mjs";
 
 const full = 100_000;
 const records = (count, bytes = 100) => Array.from({ length: count }, (_, n) => `{"n":${n},"log":"${"x".repeat(bytes)}"}`);
@@ -28,30 +28,30 @@ async function whilePublishing(gateway, work) {
   return result;
 }
 
-async function assertDelivered(t, gateway, lines) {
+async function assertDelivered(gateway, lines) {
   const readers = [
-    await openReader(gateway, "SSE", { stream: "logs", after: 0 }),
-    await openReader(gateway, "SSE", { path: at("logs", `/events?after=0&where=/log=${JSON.parse(lines[0]).log}`) }),
-    await openReader(gateway, "WebSocket", { stream: "logs", after: 0 }),
-    await openReader(gateway, "SSE", { path: "/events?match=log*&after=0" }),
-  ];
-  t.after(() => readers.map((reader) => reader.close()));
+    ["SSE", { stream: "logs", after: 0 }],
+    ["SSE", { path: at("logs", `/events?after=0&where=/log=${JSON.parse(lines[0]).log}`) }],
+    ["WebSocket", { stream: "logs", after: 0 }],
+    ["SSE", { path: "/events?match=log*&after=0" }],
+  ].map(([transport, request]) => {
+    const sequences = [];
+    void readEach(gateway, transport, request, ({ event }) => event && sequences.push(event.sequence));
+    return sequences;
+  });
   await until(async () => (await metric(gateway, "streamld_readers")) === readers.length, "the subscribers");
 
   const answer = await whilePublishing(gateway, sendLines(gateway, lines));
   await publish(gateway, "logs", lines[0]);
 
   assert.deepEqual(answer.json, { stream: "logs", first: 1, last: full });
-  for (const reader of readers) {
-    const sequences = [];
-    while (sequences.length <= full) sequences.push((await reader.next()).event.sequence);
-    assertDense(sequences, 1, full + 1);
-  }
+  await until(() => readers.every((sequences) => sequences.length > full), "all events", workloadSeconds);
+  for (const sequences of readers) assertDense(sequences, 1, full + 1);
   assert.equal(await metric(gateway, "streamld_readers"), readers.length);
 }
 
 test("a full batch is stored, while other publishes succeed and subscribers get every event", async (t) =>
-  assertDelivered(t, await startGateway(t), records(full)));
+  assertDelivered(await startGateway(t), records(full)));
 
 test("a full batch is atomic, as lines and as an array", async (t) => {
   const gateway = await startGateway(t);
@@ -69,7 +69,7 @@ describe("in 128 MiB", { skip: needsMount() }, () => {
 
   test("subscribers in several formats get a full batch", async (t) => {
     const gateway = await startWithLimit(t, limit);
-    await assertDelivered(t, gateway, records(full, 55));
+    await assertDelivered(gateway, records(full, 55));
     await assertPeak(t, gateway, limit);
   });
 
@@ -85,6 +85,7 @@ describe("in 128 MiB", { skip: needsMount() }, () => {
     ])
       assert.match(assertProblem(refusal, 413, "payload-too-large").detail, /memory limit.*send smaller batches/);
 
+    assert.doesNotMatch((await sendLines(gateway, records(6, 1_500_000))).json.detail, /memory/);
     for (const [lines, query] of [[records(18_000)], [records(43_000, 220)], [records(10_000, 1600), longKey]])
       assert.equal((await sendLines(gateway, lines, query)).status, 201);
     await assertPeak(t, gateway, limit);
