@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(schema_that_cannot_be_brought_says_who_can) {
     BOOST_TEST(opens_with(
         errc::foreign,
         url_as("streamld_gateway"),
-        "streamld_gateway may not create it; as the database owner"
+        "streamld_gateway may not create it; as the role whose tables"
     ));
 
     owner.run("ALTER DATABASE " + database.name() + " SET default_transaction_read_only = on");

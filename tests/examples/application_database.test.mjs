@@ -6,15 +6,17 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runToEnd } from "../support/gateway.mjs";
-import { readAll } from "../support/http.mjs";
+import { runToEnd, startGateway } from "../support/gateway.mjs";
+import { publish, readAll } from "../support/http.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
 import { forThisVersion, PostgresServer, psql, psqlOk } from "../support/postgres.mjs";
 import { dump, schemaOf } from "../support/postgres_schema.mjs";
 import { readSample } from "../support/releases.mjs";
 import { listedProblem, problemsOf } from "../support/status.mjs";
 import { until } from "../support/wait.mjs";
 
+const path = "docs/operations/application-database.md";
 const rolesScript = (await runToEnd(["sql", "--engine", "postgres", "--roles"])).stdout;
 
 /** A hosted service: neither the owner of the database nor the application is a superuser. Returns the URL of each role. */
@@ -35,7 +37,7 @@ async function loadEarlierStore(as, owner) {
 
 function openRecipe(t, as) {
   const urls = ["admin", "shop", "shop_gateway"].map((role) => [`postgres://${role}@127.0.0.1/shop`, as(role)]);
-  return openManualPage(t, "docs/operations/application-database.md", { replace: Object.fromEntries(urls) });
+  return openManualPage(t, path, { replace: Object.fromEntries(urls) });
 }
 
 const gatewayOf = (page) => ({ port: Number(new URL(page.url()).port) });
@@ -67,23 +69,36 @@ test("the recipe works with the application's store of 0.3.0", async (t) => {
   assert.deepEqual(await payloads(page, "earlier"), [1]);
 });
 
-test("each error names the next step, up to a gateway that serves another role's store of 0.3.0", async (t) => {
+test("each error names the next step", async (t) => {
   const as = await hostedDatabase(t);
-  const followAdvice = async (url) => psqlOk(as("admin"), /(?:run): ((?:GRANT|CREATE ROLE) .*)/.exec(await errorOf(url, rolesScript))[1]);
+  const followAdvice = async () => psqlOk(as("admin"), /run: ((?:GRANT|CREATE ROLE) .*)/.exec(await errorOf(as("shop"), rolesScript))[1]);
   const startError = async () => (await runToEnd(["serve", "--listen", "127.0.0.1:0", "--store", as("gateway")])).stderr;
-  await psqlOk(as("admin"), "CREATE ROLE gateway LOGIN; CREATE ROLE streamld LOGIN");
-  assert.match(await startError(), /as the database owner, run: streamld sql --engine postgres --roles .* streamld_gateway to gateway/);
-  assert.match(await errorOf(as("shop"), rolesScript), /GRANT CREATE ON DATABASE shop TO shop$/);
-  await loadEarlierStore(as, "streamld");
-  assert.match(await startError(), /as its owner streamld, run: streamld sql --engine postgres --roles .* streamld_gateway to gateway/);
+  await psqlOk(as("admin"), "CREATE ROLE gateway LOGIN");
+  assert.match(await startError(), /whose tables you will capture.* streamld sql --engine postgres --roles .* GRANT streamld_gateway TO gateway/);
 
-  await followAdvice(as("shop"));
-  await followAdvice(as("shop"));
+  await followAdvice();
+  await followAdvice();
+  await psqlOk(as("shop"), rolesScript);
 
-  const page = await openRecipe(t, as);
-  await page.run();
-  assert.deepEqual(await payloads(page, "earlier"), [1]);
+  assert.match(await errorOf(as("gateway"), rolesScript), /belongs to the role shop; run this script as that role/);
+  await psqlOk(as("admin"), /its owner is shop.*--roles.*needs: (GRANT .*)/.exec(await startError())[1]);
+  await publish(await startGateway(t, { store: as("gateway") }), "s", 1);
 });
+
+for (const owner of ["admin", "former_gateway"])
+  test(`the recipe works after a transfer of the store of 0.3.0 from ${owner}`, async (t) => {
+    const as = await hostedDatabase(t);
+    await psqlOk(as("admin"), "CREATE ROLE former_gateway LOGIN");
+    await loadEarlierStore(as, owner);
+    const page = await openRecipe(t, as);
+    assert.match(await errorOf(as("shop"), rolesScript), /transfer the store/);
+
+    await page.shell(`ADMIN=${as("admin")}\n${namedBlock(path, "transfer")}`);
+    await page.run();
+
+    assert.deepEqual(await payloads(page, "earlier"), [1]);
+    assert.match(await errorOf(as("former_gateway"), "TABLE streamld.event"), /permission denied/);
+  });
 
 test("the script restores the privileges after a restore without them, and grants no trigger function", async (t) => {
   const as = await hostedDatabase(t);
@@ -106,6 +121,13 @@ test("the script restores the privileges after a restore without them, and grant
   await page.shell('streamld capture "$APP" orders');
   await psqlOk(as("shop"), "INSERT INTO orders VALUES (2, 'paid', '1881')");
   await until(async () => (await payloads(page, "orders")).at(-1).id === 2, "the captured change");
+});
+
+test("the script accepts a schema that an administrator has created for the application", async (t) => {
+  const as = await hostedDatabase(t);
+  await psqlOk(as("admin"), "CREATE SCHEMA streamld; GRANT ALL ON SCHEMA streamld TO shop WITH GRANT OPTION");
+
+  await (await openRecipe(t, as)).run();
 });
 
 test("the script refuses a store in format 1, and names the migration", async (t) => {

@@ -121,7 +121,7 @@ SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1)";
 
 // This query needs no privileges on the table's schema.
 constexpr const char* find_other_owner = R"(
-SELECT c.relowner::regrole::text, quote_ident(current_user)
+SELECT c.relowner::regrole::text, current_user
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE format('%I.%I', n.nspname, c.relname) = $1 AND NOT pg_has_role(c.relowner, 'USAGE'))";
@@ -361,7 +361,6 @@ private:
         const result found = db_.ask(find_other_owner, table);
         if (found.rows() == 0) return;
         const auto [owner, role] = found.one<std::string, std::string>();
-        // A gateway must not be told to take the privileges of the application.
         throw error(
             errc::precondition,
             session_.options().is_gateway
@@ -370,8 +369,9 @@ private:
                 : "the role " + role +
                       " must own both the table and the schema streamld, or be a member of the "
                       "roles that do; it lacks the privileges of the role " +
-                      owner + ", so use another role, or let an administrator run: GRANT " + owner +
-                      " TO " + role
+                      owner +
+                      ", so run `streamld capture` as that role, or transfer the store to the "
+                      "table's owner as docs/operations/application-database.md describes"
         );
     }
 

@@ -54,12 +54,14 @@ WHERE n.nspname = 'streamld' AND c.relname = 'meta')";
 std::string roles_advice(const blocking_connection& db, const std::string& owner) {
     return "; as " + owner +
            ", run: streamld sql --engine postgres --roles | psql -v ON_ERROR_STOP=1 <database>; "
-           "then grant the role streamld_gateway to " +
+           "a gateway's role then needs: GRANT streamld_gateway TO " +
            db.user();
 }
 
 std::string creation_advice(const blocking_connection& db) {
-    return roles_advice(db, "the database owner");
+    return roles_advice(
+        db, "the role whose tables you will capture, or else as the database owner"
+    );
 }
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
@@ -176,7 +178,7 @@ int read_format(blocking_connection& db) {
         throw db.refusal(
             errc::foreign,
             "permission denied for the schema streamld to the role " + db.user() +
-                roles_advice(db, "its owner " + owner)
+                ", and its owner is " + owner + roles_advice(db, "that role")
         );
     const std::string text =
         db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'")
@@ -264,12 +266,14 @@ void require_openable(const dsn& where, std::chrono::milliseconds patience) {
 }
 
 std::string schema_script(bool with_roles) {
+    if (with_roles)
+        return "-- Run this with: streamld sql --engine postgres --roles | psql -v ON_ERROR_STOP=1 "
+               "<database>\n\n" +
+               (begin_schema_change + sql_file("roles.sql")) + "\nCOMMIT;\n";
     const std::string header =
         "-- Creates the streamld schema. The role that runs this script will own it:\n"
-        "--   streamld sql --engine postgres" +
-        std::string(with_roles ? " --roles" : "") + " | psql -v ON_ERROR_STOP=1 <database>\n\n";
-    return header + begin_schema_change + sql_file(with_roles ? "roles.sql" : "create.sql") +
-           "\nCOMMIT;\n";
+        "--   streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 <database>\n\n";
+    return header + begin_schema_change + sql_file("create.sql") + "\nCOMMIT;\n";
 }
 
 std::string additions_script() {

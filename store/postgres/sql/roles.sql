@@ -4,7 +4,7 @@
 DO $checks$
 DECLARE
     owners constant regrole[] := ARRAY(
-        SELECT unnest(ARRAY[c.relowner, n.nspowner])
+        SELECT unnest(ARRAY[c.relowner, CASE WHEN NOT has_schema_privilege(n.oid, 'USAGE WITH GRANT OPTION') THEN n.nspowner END])
         FROM pg_namespace AS n
         LEFT JOIN pg_class AS c ON c.relnamespace = n.oid AND c.relname = 'meta'
         WHERE n.nspname = 'streamld');
@@ -15,10 +15,9 @@ DECLARE
 BEGIN
     -- Without these checks, GRANT would only warn.
     IF other IS NOT NULL THEN
-        RAISE EXCEPTION 'streamld: the store belongs to the role %; run this script as that role, or let an administrator run: GRANT % TO %',
-            other, other, quote_ident(current_user);
+        RAISE EXCEPTION 'streamld: the store belongs to the role %; run this script as that role, or transfer the store as docs/operations/application-database.md describes', other;
     ELSIF owners = '{}' AND NOT has_database_privilege(current_database(), 'CREATE') THEN
-        RAISE EXCEPTION 'streamld: this role may not create the schema streamld; let the owner of the database run: GRANT CREATE ON DATABASE % TO %',
+        RAISE EXCEPTION 'streamld: this role may not create the schema streamld; if it should own the store, let the owner of the database run: GRANT CREATE ON DATABASE % TO %',
             quote_ident(current_database()), quote_ident(current_user);
     END IF;
 
