@@ -96,8 +96,8 @@ std::string form_to_object(std::string_view text, std::size_t bytes_max) {
 } // namespace
 
 std::string form_to_payload(std::string body, std::size_t bytes_max) {
-    // A form that was saved as a file can have a byte-order mark and a last line break.
-    const std::string_view text = trimmed(without_byte_order_mark(body), "\r\n");
+    // A form that was saved as a file can have a byte-order mark, and white space at its end.
+    const std::string_view text = trimmed(without_byte_order_mark(body), " \t\r\n");
     if (is_form(text)) {
         body = form_to_object(text, bytes_max);
     } else if (std::string_view field = body; is_lone_payload(field)) {
