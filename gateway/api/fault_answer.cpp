@@ -64,6 +64,7 @@ net::response come_back_later(const problem& told) {
 }
 
 bool has_only_basic_credentials(const exchange& request) {
+    if (!request.http || request.http->is_streaming()) return false; // The headers may be gone.
     const std::string_view scheme = request.header("Authorization").value_or("").substr(0, 6);
     return equals_ignoring_case(scheme, "Basic ") && !request.is_for_one_caller && !request.webhook;
 }

@@ -326,8 +326,7 @@ void check_payload(std::string_view json, const publication& wanted) {
         throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
     throw problem(
         kind::unsupported_media_type,
-        "a form must be JSON, a lone field `payload` with a JSON value, or one line such as "
-        "a=1&b=2 "
+        "a form must be JSON, a lone field `payload` with a JSON value, or one line like a=1&b=2 "
         "with percent-encoded names and some value; as JSON, it has this error: " +
             fault +
             "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"

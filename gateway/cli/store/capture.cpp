@@ -191,9 +191,8 @@ int run_capture(const invocation& call) {
         (request.is_dry_run ? std::cerr : std::cout)
             << "Application:     needs a busy timeout and BEGIN IMMEDIATE, because gateways also "
                "write to this file\n"
-               "                 needs SQLite 3.51.3 or later, or else PRAGMA wal_autocheckpoint = "
-               "0 on "
-               "each connection\n";
+               "                 needs SQLite 3.51.3 or later, or else "
+               "PRAGMA wal_autocheckpoint = 0 on each connection\n";
     for (const std::string& warning : report.warnings)
         print_capture_warning(warning);
     warn_of_secret_columns(report);
