@@ -120,7 +120,7 @@ boost::asio::awaitable<pattern_opening> open_pattern(
     }
     const feed_key feed{request.pattern->names, format, request.view};
     const bool is_stale = shard.hub.stale.has_any(feed.pattern, start.granted);
-    pattern_opening found = co_await shard.feeds.open(feed, std::move(start));
+    pattern_opening found = co_await shard.feeds.reads().open(feed, std::move(start));
     found.notice.add_if(is_stale, omission::stale);
     co_return found;
 }

@@ -12,8 +12,8 @@ pattern_subscription::pattern_subscription(
 )
     : subscription(owner, output, options.kind, options.by, start.notice.has(omission::stale)),
       feed_(std::move(start.feed)), granted_(std::move(options.granted)),
-      position_(std::move(start.from)), head_(start.head) {
-    if (feed_->timer) round_ = std::make_unique<conflation_round>(head_.entry);
+      cursor_(std::move(start.from), start.head, has_fixed_end(options.kind)) {
+    if (feed_->timer) round_ = std::make_unique<conflation_round>(cursor_.head().entry);
     join_feed();
 }
 
@@ -24,15 +24,14 @@ pattern_subscription::~pattern_subscription() {
 void pattern_subscription::join_feed() {
     (granted_ ? feed_->restricted_subscribers : feed_->subscribers).add(wakeup_, sink_);
     if (granted_) feed_->grants.add(*granted_, *this);
-    if (!has_fixed_end(kind_)) feed_->owner->demand().add(cached_streams());
-    last_match_ = feed_->owner->position().place;
-    unread_through_ = granted_ ? feed_->unread_through : store::offset_max;
+    if (!has_fixed_end(kind_)) feeds_.demand().add(cached_streams());
+    cursor_.set_grant(view_feed(), granted_ != nullptr);
 }
 
 void pattern_subscription::leave_feed() {
     (granted_ ? feed_->restricted_subscribers : feed_->subscribers).remove(wakeup_);
     if (granted_) feed_->grants.remove(*granted_, *this);
-    if (!has_fixed_end(kind_)) feed_->owner->demand().remove(cached_streams());
+    if (!has_fixed_end(kind_)) feeds_.demand().remove(cached_streams());
 }
 
 /// The names and patterns of the streams whose events the reader takes from the feed.
@@ -46,115 +45,105 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     if (patterns_of(granted) == patterns_of(granted_)) return;
     skip_unmatched(); // The new grant applies only to later events.
     // A conflated reader would otherwise pass the entries of others only at its next tick.
-    if (round_ && is_caught_up() && has_passed_matches()) skip_to({timer().newest()});
+    if (round_ && is_caught_up() && cursor_.has_passed_matches(view_feed()))
+        skip_to({timer().newest()});
     leave_feed();
     granted_ = std::move(granted);
     slices_.reset();
     buffer_.clear();
-    may_have_late_gaps_ |= !std::exchange(awaited_gaps_, {}).empty();
     join_feed();
     recheck_staleness();
 }
 
 void pattern_subscription::seek(range_place from, range_place stop) {
     last_needed_ = stop.first;
-    may_have_late_gaps_ |= from != range_position();
-    position_.place = {from.first, from.second};
+    cursor_.seek(from.first, from.second);
 }
 
 void pattern_subscription::expect_items(const journal_place& before, const journal_place& last) {
-    if (!round_ && may_join_feed_ && has_passed_matches()) skip_to(before);
-    last_match_ = std::max(last_match_, last);
+    if (!round_ && cursor_.is_idle_in(view_feed())) skip_to(before);
+    cursor_.expect_matches(last);
 }
 
 void pattern_subscription::expect_unread() noexcept {
-    unread_through_ = feed_->unread_through;
+    cursor_.expect_unread(feed_->unread_through);
     wakeup_.notify();
 }
 
-bool pattern_subscription::needs_unread() const noexcept {
-    return position_.place < journal_place{std::min(unread_through_, feed_->unread_through)};
-}
-
-bool pattern_subscription::has_passed_matches() const noexcept {
-    return granted_ && position_.place >= last_match_ &&
-           position_.epoch == feed_->owner->position().epoch;
+feed_view pattern_subscription::view_feed() const noexcept {
+    const feed_block_ptr* const newest = feed_->blocks.newest();
+    return {
+        .end = feeds_.position(),
+        .begins_after = feed_->blocks.begins_after(),
+        .newest = newest != nullptr ? &(*newest)->last() : nullptr,
+        .unread_through = feed_->unread_through,
+        .round_end = round_ ? std::optional(round_->end()) : std::nullopt,
+    };
 }
 
 /// The items of other tenants do not wake a reader, so its cursor can be behind them.
 const journal_place& pattern_subscription::scanned() const noexcept {
-    const bool is_idle = granted_ && !round_ && find_next() == next_item::none_yet;
-    return is_idle ? std::max(position_.place, feed_->owner->position().place) : position_.place;
+    const bool is_idle =
+        granted_ && !round_ && cursor_.find_next(view_feed()) == next_item::none_yet;
+    return is_idle ? std::max(cursor_.place(), feeds_.position().place) : cursor_.place();
 }
 
 journal_position pattern_subscription::position() const {
-    journal_position current = position_;
+    journal_position current = cursor_.position();
     current.place = scanned();
     return current;
 }
 
 subscription::source_state pattern_subscription::poll() {
-    if (round_ && is_caught_up() && has_passed_matches()) skip_to({round_->end()});
-    const next_item item = find_next();
-    if (item == next_item::none_yet && !round_) skip_to(feed_->owner->position().place);
+    if (round_ && is_caught_up() && cursor_.has_passed_matches(view_feed()))
+        skip_to({round_->end()});
+    const next_item item = cursor_.find_next(view_feed());
+    if (item == next_item::none_yet && !round_) skip_to(feeds_.position().place);
     return {item, is_caught_up()};
 }
 
-next_item pattern_subscription::find_next() const noexcept {
-    const journal_place& place = position_.place;
-    if (has_fixed_end(kind_)) return is_caught_up() ? next_item::end_of_range : next_item::stored;
-    if (may_have_late_gaps_ || position_.epoch != feed_->owner->position().epoch)
-        return next_item::stored;
-    if (round_)
-        return place < journal_place{round_->end()} ? next_item::stored : next_item::none_yet;
-    if (may_join_feed_ && has_passed_matches()) return next_item::none_yet;
-    if (!may_join_feed_ || place < feed_->blocks.begins_after() || needs_unread())
-        return next_item::stored;
-    const feed_block_ptr* const newest = feed_->blocks.newest();
-    return newest != nullptr && place < (*newest)->last() ? next_item::cached : next_item::none_yet;
-}
-
 void pattern_subscription::send_cached() {
-    const feed_block_ptr& block = feed_->blocks.find_after(position_.place);
-    if (send_items(block, granted_ ? last_match_ : block->last(), true)) skip_to(block->last());
+    const feed_block_ptr& block = feed_->blocks.find_after(cursor_.place());
+    if (send_items(block, granted_ ? cursor_.last_match() : block->last(), true))
+        skip_to(block->last());
 }
 
 /// True if other readers probably ask for the same page at the same time.
 bool pattern_subscription::is_in_step() const noexcept {
-    return is_caught_up() && (round_ || needs_unread());
+    return is_caught_up() && (round_ || cursor_.needs_unread(view_feed()));
 }
 
 /// A scan never waits for its client. A connection must first show that it keeps up.
 boost::asio::awaitable<feed_page>
 pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale scale) {
-    pattern_feeds& feeds = *feed_->owner;
-    if (position_.place.table_stream) return feeds.load_table(feed_, position_, granted_);
+    pattern_reads& reads = feeds_.reads();
+    if (cursor_.place().table_stream) return reads.load_table(feed_, cursor_.position(), granted_);
     const bool is_fast = may_read_ahead_ && scale.halvings == 0 && sink_.output().is_streamed;
     if (!round_ && (is_fast || feed_->key.format.how == framing::scanned))
-        return feeds.read_ahead(feed_, position_, last_needed_, granted_, slices);
+        return reads.read_ahead(feed_, cursor_.position(), last_needed_, granted_, slices);
     slices.reset();
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
-    return feeds.catch_up(feed_, position_, through, granted_, is_in_step(), scale);
+    return reads.catch_up(feed_, cursor_.position(), through, granted_, is_in_step(), scale);
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
     // They are kept only if this step delivers a whole page from them.
     slice_read_ahead::cursor slices = std::exchange(slices_, nullptr);
-    if (may_have_late_gaps_ && position_.place >= head_) co_return co_await check_late_gaps();
-    may_join_feed_ = false;
+    if (cursor_.needs_gap_check()) co_return co_await check_late_gaps();
+    cursor_.leave_feed();
     const std::size_t batch_bytes_max = begin_batch();
-    if (const auto batch = buffer_.next_batch(position_.place, batch_bytes_max)) {
+    if (const auto batch = buffer_.next_batch(cursor_.place(), batch_bytes_max)) {
         send_page(*batch);
         co_return std::nullopt;
     }
     const name_set_ptr granted = granted_;
     const auto slow_at = std::chrono::steady_clock::now() + hub_.limits().read_timeout / 32;
-    const bool is_shared = position_.place.table_stream || is_in_step();
+    const bool is_shared = cursor_.place().table_stream || is_in_step();
     const read_scale scale = next_scale(is_shared, !buffer_.has_expired());
     const feed_page page = co_await read_page(slices, scale);
     // If one page is slow, a long slice could time out.
     const bool is_slow = !slices && std::chrono::steady_clock::now() > slow_at;
-    may_read_ahead_ = !is_slow && !page.is_shared && page.scanned < head_;
+    may_read_ahead_ = !is_slow && !page.is_shared && page.scanned < cursor_.head();
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
     note_page(page, scale);
@@ -166,15 +155,13 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
 
 /// Returns false if the sink or the memory budget did not take all of the page.
 bool pattern_subscription::send_page(const feed_page& page) {
-    // On Postgres, a deletion or trim hides entries before its own entry has a position. A range
-    // would end without that signal, so it always checks.
-    may_have_late_gaps_ =
-        position_.place < head_ && (has_fixed_end(kind_) || page.gaps_through > page.scanned.entry);
+    cursor_.begin_page(page.scanned, page.gaps_through);
     if (page.coverage) sink_.read_journal(*page.coverage);
-    const journal_place end = has_fixed_end(kind_) ? head_ : journal_place{store::offset_max};
+    const journal_place end =
+        has_fixed_end(kind_) ? cursor_.head() : journal_place{store::offset_max};
     if (!send_items(page.block, end, false)) return false;
     skip_to(page.scanned);
-    may_join_feed_ = page.reaches_head && is_caught_up();
+    cursor_.end_page(page.reaches_head);
     if (!page.coverage) end_batch(page.block->memory(), page.readers);
     return true;
 }
@@ -184,24 +171,24 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_l
     const name_set_ptr granted = granted_;
     if (has_fixed_end(kind_) && hub_.limits().replica.is_enabled)
         co_await await_loss_signals(hub_, feed_->key.pattern.prefix);
-    auto gaps = co_await feed_->owner->late_gaps(feed_, position_, granted);
+    auto gaps = co_await feeds_.reads().late_gaps(feed_, cursor_.position(), granted);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     for (read_signal& gap : gaps) {
         gap.pattern = name();
         if (gap.stream.empty()) co_return gap; // The store was restored.
-        gap.position = position_text(position_);
+        gap.position = position_text(cursor_.position());
         // The load of a table reports lost rows itself, and continues through compaction.
         if (only_loads_table_ && !gap.is_deleted) continue;
         if (has_fixed_end(kind_))
             sink_.late_gap(gap);
         else
-            awaited_gaps_.insert(gap.stream);
+            cursor_.await_gap(gap.stream);
         if (!round_ || round_->end() >= gap.cursor) continue;
         *round_ = conflation_round(gap.cursor);
         // The feed may not have reached this entry, so it cannot rule out matches up to there.
-        last_match_ = std::max(last_match_, journal_place{gap.cursor});
+        cursor_.expect_matches({gap.cursor});
     }
-    may_have_late_gaps_ = false;
+    cursor_.end_gap_check();
     co_return std::nullopt;
 }
 
@@ -216,7 +203,7 @@ bool pattern_subscription::send_items(
         return static_cast<std::size_t>(found - items.begin());
     };
     const std::size_t to = index_after(through);
-    const std::size_t from = index_after(position_.place);
+    const std::size_t from = index_after(cursor_.place());
     const bool is_counted = memory_ && from < to && memory_->counts(*source);
     const feed_block_ptr counted = is_counted ? memory_->admit(source, from, is_cached) : nullptr;
     if (is_counted && !counted) return false;
@@ -228,13 +215,13 @@ bool pattern_subscription::send_items(
         if (end == at) continue;
         for (const std::size_t taken = sink_.items(block, at, end); at < taken; ++at) {
             const item_kind kind = items[at].kind;
-            position_.place = items[at].place;
+            cursor_.deliver(items[at].place);
             count_sent(kind == item_kind::event ? 1 : 0);
             if (kind == item_kind::event || kind == item_kind::ended) continue;
             hub_.shard_probes().gap_told(
                 kind == item_kind::trimmed ? gap_reason::trimmed : gap_reason::epoch
             );
-            awaited_gaps_.erase(items[at].stream);
+            cursor_.deliver_gap(items[at].stream);
         }
         if (at < end) return false;
     }
@@ -242,15 +229,13 @@ bool pattern_subscription::send_items(
 }
 
 bool pattern_subscription::matches(const feed_item& item) const {
-    if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
+    if (item.kind == item_kind::deleted && item.place.entry <= cursor_.position().began)
+        return false;
     return !granted_ || granted_->has(item.stream);
 }
 
 void pattern_subscription::skip_to(const journal_place& target) {
-    const journal_place& end = has_fixed_end(kind_) ? std::min(target, head_) : target;
-    if (end <= position_.place) return;
-    position_.place = end;
-    has_skipped_ = true;
+    has_skipped_ |= cursor_.skip_to(target);
 }
 
 void pattern_subscription::skip_unmatched() {
@@ -258,7 +243,7 @@ void pattern_subscription::skip_unmatched() {
 }
 
 read_signal pattern_subscription::signal_at_cursor(signal_kind kind) const {
-    return {.kind = kind, .pattern = name(), .position = position_text(position_)};
+    return {.kind = kind, .pattern = name(), .position = position_text(cursor_.position())};
 }
 
 bool pattern_subscription::reads_stale_stream() const {
@@ -269,8 +254,8 @@ bool pattern_subscription::reads_stale_stream() const {
 boost::asio::awaitable<std::int64_t> pattern_subscription::read_head() {
     const pattern_start at_head{};
     journal_place head{store::offset_max};
-    while (feed_->owner->position().place < head) {
-        const pattern_opening current = co_await feed_->owner->open(feed_->key, at_head);
+    while (feeds_.position().place < head) {
+        const pattern_opening current = co_await feeds_.reads().open(feed_->key, at_head);
         head = std::min(head, current.head);
     }
     // A conflated reader advances only to the newest entry of its own streams.
@@ -278,13 +263,14 @@ boost::asio::awaitable<std::int64_t> pattern_subscription::read_head() {
 }
 
 bool pattern_subscription::has_reached(std::int64_t head) const noexcept {
-    return is_caught_up() && position_.place >= journal_place{head};
+    return is_caught_up() && cursor_.place() >= journal_place{head};
 }
 
 std::int64_t pattern_subscription::lag() const {
     const feed_block_ptr* const block = feed_->blocks.newest();
-    const journal_place newest =
-        std::max(head_, block != nullptr ? (*block)->last() : feed_->blocks.begins_after());
+    const journal_place newest = std::max(
+        cursor_.head(), block != nullptr ? (*block)->last() : feed_->blocks.begins_after()
+    );
     return std::max<std::int64_t>(
         0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - scanned().entry
     );

@@ -3,10 +3,9 @@
 // is the pattern's feed, and its cursor is one position in the journal. Single thread.
 
 #include "hub/page_buffer.hpp"
+#include "hub/pattern/pattern_cursor.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
-
-#include <set>
 
 namespace streamld {
 
@@ -37,12 +36,10 @@ public:
 
     [[nodiscard]] journal_position position() const;
 
-    [[nodiscard]] bool is_caught_up() const noexcept {
-        return position_.place >= head_ && !may_have_late_gaps_ && awaited_gaps_.empty();
-    }
+    [[nodiscard]] bool is_caught_up() const noexcept { return cursor_.is_caught_up(); }
 
     [[nodiscard]] range_place range_position() const noexcept override {
-        return {position_.place.entry, position_.place.sequence};
+        return {cursor_.place().entry, cursor_.place().sequence};
     }
 
     void seek(range_place from, range_place stop) override;
@@ -73,29 +70,20 @@ private:
     void join_feed();
     void leave_feed();
     [[nodiscard]] std::vector<std::string> cached_streams() const;
-    [[nodiscard]] bool needs_unread() const noexcept;
-    [[nodiscard]] bool has_passed_matches() const noexcept;
+    [[nodiscard]] feed_view view_feed() const noexcept;
     [[nodiscard]] const journal_place& scanned() const noexcept;
-    [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool matches(const feed_item& item) const;
     bool send_items(const feed_block_ptr& source, const journal_place& through, bool is_cached);
     void skip_to(const journal_place& target);
 
     feed_ptr feed_;
+    pattern_feeds& feeds_ = *feed_->owner;
     name_set_ptr granted_;
-    journal_place last_match_; // With a grant, the feed has no readable item after this place.
-    std::int64_t unread_through_ = 0; // The feed's later unread events are not for this reader.
-    journal_position position_;
-    journal_place head_; // When the read opened. A range ends here.
+    pattern_cursor cursor_;
     const bool only_loads_table_ =
-        position_.place.table_stream && position_.place.entry == head_.entry;
-    bool may_have_late_gaps_ = false;    // See late_gaps.hpp.
-    std::set<std::string> awaited_gaps_; // By stream. A subscriber catches up only after them.
-    // The journal omits removed events, and reports the loss in a later entry. The feed may have
-    // cached that entry before the loss, so a reader joins the feed only at the store's head.
-    bool may_join_feed_ = is_caught_up();
+        cursor_.place().table_stream && cursor_.place().entry == cursor_.head().entry;
     bool may_read_ahead_ = false;
-    std::int64_t last_needed_ = head_.entry; // Reading ahead ends at this entry.
+    std::int64_t last_needed_ = cursor_.head().entry; // Reading ahead ends at this entry.
     slice_read_ahead::cursor slices_;
     page_buffer<feed_page> buffer_;
 };

@@ -17,7 +17,7 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     if (account_) after = parse_position(position_text(account_->position()));
     feed_key key{wanted_.pattern, {how.is_one_in(5) ? framing::sse_bare : framing::websocket}};
     if (!wanted_.key.empty()) key.view.keys = {wanted_.key};
-    auto opens = at.feeds.open(key, {after});
+    auto opens = at.feeds.reads().open(key, {after});
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
         signal(pattern_gap({}, found.verdict));

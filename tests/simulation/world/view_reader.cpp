@@ -84,7 +84,7 @@ boost::asio::awaitable<ending> pattern_view_reader::subscribe(shard& at, choices
         tables_.clear();
         streams_with_gaps_.clear();
     }
-    auto opens = at.feeds.open(
+    auto opens = at.feeds.reads().open(
         {how.is_one_in(2) ? name_pattern::of("*") : names_, {}, view_},
         {.after = parse_position(position_), .is_table = true}
     );

@@ -136,7 +136,7 @@ struct two_shards {
     static boost::asio::awaitable<void>
     serve(test_shard& shard, subscriber& client, feed_key key, name_set_ptr granted) {
         const pattern_start at_head;
-        pattern_opening start = co_await shard.feeds.open(key, at_head);
+        pattern_opening start = co_await shard.feeds.reads().open(key, at_head);
         const pattern_options options{.granted = granted};
         client.source.emplace(shard.parts, std::move(start), client, options);
         co_await client.source->run();
@@ -261,10 +261,11 @@ BOOST_AUTO_TEST_CASE(a_reader_never_gets_a_page_whose_read_began_before_it_asked
     const auto open = [&]() -> boost::asio::awaitable<void> {
         const feed_key key{name_pattern::of("t.*")};
         const pattern_start at_head;
-        start = co_await first.feeds.open(key, at_head);
+        start = co_await first.feeds.reads().open(key, at_head);
     };
     const auto read = [&]() -> boost::asio::awaitable<void> {
-        auto reading = first.feeds.catch_up(start.feed, start.from, store::offset_max, {}, false);
+        auto reading =
+            first.feeds.reads().catch_up(start.feed, start.from, store::offset_max, {}, false);
         const feed_page page = co_await std::move(reading);
         sizes.push_back(page.block->items().size());
     };
