@@ -80,7 +80,7 @@ std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, st
 void bucket_sink::add(std::string_view stream, const store::event_view& event) {
     work_ += static_cast<std::int64_t>(event.payload.size() / small_event_bytes);
     const time_period& period = recorded_ ? recorded_->period() : result_.summary.period();
-    if (!extract_samples(selection_, period, stream, event, samples_)) return;
+    if (!extractor_.extract(period, stream, event, samples_)) return;
     has_wanted_samples_ |= result_.summary.add(samples_);
     if (!recorded_) return;
     recorded_->add(samples_);

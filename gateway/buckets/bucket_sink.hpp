@@ -76,6 +76,7 @@ private:
     void add(std::string_view stream, const store::event_view& event);
 
     const sample_selection& selection_;
+    sample_extractor extractor_{selection_};
     bucket_result& result_;
     const std::string epoch_;
     const std::size_t rows_max_; // This leaves room for the labels.

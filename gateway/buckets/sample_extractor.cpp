@@ -4,7 +4,6 @@
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/units.hpp"
-#include "encoding/json_members.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
 
@@ -30,16 +29,6 @@ std::optional<double> numeric_value_of(std::string_view json) noexcept {
     return parse_number(json.starts_with('"') ? json.substr(1, json.size() - 2) : json);
 }
 
-std::optional<std::int64_t> time_ms_of(std::string_view payload, std::string_view pointer) {
-    const std::string_view json = value_at_pointer(payload, pointer);
-    // Only the field's name can tell a year from a small number of seconds.
-    if (equals_ignoring_case(pointer.substr(pointer.rfind('/') + 1), "year"))
-        if (const auto year = numeric_value_of(json))
-            return parse_time(json_number(*year) + "-01-01");
-    const auto text = string_value(json);
-    return parse_time(text ? *text : json);
-}
-
 /// Equal values get equal text. An integer keeps its digits, because it may be a long ID.
 void add_label(json_object& labels, std::string_view name, std::string_view json) {
     if (const auto text = string_value(json))
@@ -51,51 +40,67 @@ void add_label(json_object& labels, std::string_view name, std::string_view json
         labels.raw(name, is_json_scalar(json) ? json : "null");
 }
 
-void write_labels(
-    std::string& out,
-    const std::vector<std::string>& names,
-    std::string_view stream,
-    std::string_view key,
-    std::string_view json
-) {
-    out.clear();
-    json_object labels(out);
-    for (const std::string& name : names) {
-        if (name == "stream")
-            labels.text(name, stream);
-        else if (name != "key")
-            add_label(labels, name, value_at_pointer(json, name));
-        else if (key.empty())
-            labels.raw(name, "null");
-        else
-            labels.text(name, key);
-    }
-    labels.close();
-}
-
 } // namespace
 
-bool extract_samples(
-    const sample_selection& selection,
+sample_extractor::sample_extractor(const sample_selection& selection) : selection_(selection) {
+    for (const std::string& field : selection.fields)
+        fields_.push_back(pointers_.add(field));
+    for (const std::string& label : selection.labels)
+        labels_.push_back(label == "stream" || label == "key" ? 0 : pointers_.add(label));
+    if (!selection.time_field) return;
+    const std::string_view time = *selection.time_field;
+    time_ = pointers_.add(time);
+    // Only the field's name can tell a year from a small number of seconds.
+    is_time_a_year_ = equals_ignoring_case(time.substr(time.rfind('/') + 1), "year");
+}
+
+bool sample_extractor::extract(
     const time_period& period,
     std::string_view stream,
     const store::event_view& event,
     event_samples& found
 ) {
     if (event.content_type == store::tombstone_content_type) return false;
-    const std::string_view json = json_payload_of(event);
-    found.time_ms =
-        selection.time_field ? time_ms_of(json, *selection.time_field) : event.created_at_ms();
+    pointers_.find(json_payload_of(event));
+    found.time_ms = time_ms_of(event);
     if (found.time_ms && !period.contains(*found.time_ms, *found.time_ms)) return false;
     found.values.clear();
-    if (selection.fields.empty()) found.values.push_back({0, 1});
-    for (std::size_t field = 0; field < selection.fields.size(); ++field) {
-        const std::string_view value = value_at_pointer(json, selection.fields[field]);
+    if (fields_.empty()) found.values.push_back({0, 1});
+    for (std::size_t field = 0; field < fields_.size(); ++field) {
+        const std::string_view value = pointers_.value(fields_[field]);
         if (is_json_scalar(value)) found.values.push_back({field, numeric_value_of(value)});
     }
     if (found.values.empty()) return false;
-    write_labels(found.labels, selection.labels, stream, event.key, json);
+    write_labels(found.labels, stream, event.key);
     return true;
+}
+
+std::optional<std::int64_t> sample_extractor::time_ms_of(const store::event_view& event) const {
+    if (!selection_.time_field) return event.created_at_ms();
+    const std::string_view json = pointers_.value(time_);
+    if (is_time_a_year_)
+        if (const auto year = numeric_value_of(json))
+            return parse_time(json_number(*year) + "-01-01");
+    const auto text = string_value(json);
+    return parse_time(text ? *text : json);
+}
+
+void sample_extractor::write_labels(std::string& out, std::string_view stream, std::string_view key)
+    const {
+    out.clear();
+    json_object labels(out);
+    for (std::size_t i = 0; i < labels_.size(); ++i) {
+        const std::string_view name = selection_.labels[i];
+        if (name == "stream")
+            labels.text(name, stream);
+        else if (name != "key")
+            add_label(labels, name, pointers_.value(labels_[i]));
+        else if (key.empty())
+            labels.raw(name, "null");
+        else
+            labels.text(name, key);
+    }
+    labels.close();
 }
 
 } // namespace streamld

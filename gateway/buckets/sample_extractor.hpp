@@ -2,6 +2,7 @@
 // Finds the time, the values and the labels of an event (docs/reference/buckets.md).
 // web/client/src/chart/ applies the same rules to live events. Single thread.
 
+#include "encoding/json_members.hpp"
 #include "store/engine.hpp"
 
 #include <cstdint>
@@ -48,13 +49,30 @@ struct event_samples {
     std::string labels; // A JSON object.
 };
 
-/// Overwrites `found`. Returns false if the event has no sample, or a time outside the period.
-bool extract_samples(
-    const sample_selection& selection,
-    const time_period& period,
-    std::string_view stream,
-    const store::event_view& event,
-    event_samples& found
-);
+class sample_extractor {
+public:
+    /// `selection` must outlive the extractor.
+    explicit sample_extractor(const sample_selection& selection);
+
+    /// Overwrites `found`. Returns false if the event has no sample, or a time outside the period.
+    bool extract(
+        const time_period& period,
+        std::string_view stream,
+        const store::event_view& event,
+        event_samples& found
+    );
+
+private:
+    [[nodiscard]] std::optional<std::int64_t> time_ms_of(const store::event_view& event) const;
+    void write_labels(std::string& out, std::string_view stream, std::string_view key) const;
+
+    const sample_selection& selection_;
+    pointer_set pointers_;
+    // These are indexes into pointers_. Those of the labels `key` and `stream` are not used.
+    std::vector<std::size_t> fields_;
+    std::vector<std::size_t> labels_;
+    std::size_t time_ = 0;
+    bool is_time_a_year_ = false;
+};
 
 } // namespace streamld

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace streamld {
 
@@ -50,28 +51,46 @@ std::size_t end_of_value(std::string_view text, std::size_t at) {
     return at;
 }
 
-/// If a member name is repeated, the last one counts, as in JavaScript.
-std::string_view json_child(std::string_view text, const std::string& name) {
+/// Calls visit(name, value) for each member of an object, and for each element of an array with its
+/// index as the name. Other values have no children.
+template <class Visit>
+void for_each_child(std::string_view text, Visit visit) {
     const bool is_object = text.starts_with('{');
-    if (!is_object && !text.starts_with('[')) return {};
+    if (!is_object && !text.starts_with('[')) return;
     const auto skip = [text](std::size_t from) { return skip_json_space(text, from); };
-    std::string_view found;
+    std::optional<std::string> decoded;
     for (std::size_t at = skip(1), index = 0; text[at] != '}' && text[at] != ']'; ++index) {
-        bool is_wanted = !is_object && std::to_string(index) == name;
+        std::optional<std::string_view> name; // Empty if it has a lone surrogate.
         if (is_object) {
             const auto name_end = end_of_json_string(text, at);
             const auto literal = text.substr(at, name_end - at);
-            const bool has_escape = std::ranges::find(literal, '\\') != literal.end();
-            is_wanted = has_escape ? string_value(literal) == name
-                                   : literal.substr(1, literal.size() - 2) == name;
+            if (std::ranges::find(literal, '\\') == literal.end())
+                name = literal.substr(1, literal.size() - 2);
+            else
+                name = decoded = string_value(literal);
             at = skip(skip(name_end) + 1);
+        } else {
+            name = decoded = std::to_string(index);
         }
         const auto end = end_of_value(text, at);
-        if (is_wanted) found = text.substr(at, end - at);
+        if (name) visit(*name, text.substr(at, end - at));
         at = skip(end);
         if (text[at] == ',') at = skip(at + 1);
     }
-    return found;
+}
+
+/// Removes the first level from a pointer that is not empty, and returns its name.
+std::string take_pointer_level(std::string_view& pointer) {
+    std::string name;
+    std::size_t at = 1;
+    for (; at < pointer.size() && pointer[at] != '/'; ++at) {
+        if (pointer[at] == '~' && at + 1 < pointer.size())
+            name += pointer[++at] == '1' ? '/' : '~';
+        else
+            name += pointer[at];
+    }
+    pointer.remove_prefix(at);
+    return name;
 }
 
 /// True for a string without escapes and for a non-negative integer without an exponent. Two such
@@ -113,17 +132,41 @@ bool is_json_pointer(std::string_view text) {
 
 std::string_view value_at_pointer(std::string_view text, std::string_view pointer) {
     text = trimmed(text, white);
-    for (std::size_t at = 0; at < pointer.size();) {
-        std::string name;
-        for (++at; at < pointer.size() && pointer[at] != '/'; ++at) {
-            if (pointer[at] == '~' && at + 1 < pointer.size())
-                name += pointer[++at] == '1' ? '/' : '~';
-            else
-                name += pointer[at];
-        }
-        text = json_child(text, name);
+    while (!pointer.empty()) {
+        const std::string wanted = take_pointer_level(pointer);
+        for_each_child(std::exchange(text, {}), [&](std::string_view name, std::string_view value) {
+            if (name == wanted) text = value;
+        });
     }
     return text;
+}
+
+std::size_t pointer_set::add(std::string_view pointer) {
+    std::size_t index = 0;
+    while (!pointer.empty()) {
+        std::string name = take_pointer_level(pointer);
+        auto& children = nodes_[index].children;
+        const auto known = std::ranges::find(children, name, &child::name);
+        const bool is_new = known == children.end();
+        index = is_new ? nodes_.size() : known->index;
+        if (!is_new) continue;
+        children.push_back({std::move(name), index});
+        nodes_.emplace_back();
+    }
+    return index;
+}
+
+void pointer_set::find(std::string_view text) {
+    nodes_.front().value = trimmed(text, white);
+    for (const node& parent : nodes_) {
+        if (parent.children.empty()) continue;
+        for (const child& each : parent.children)
+            nodes_[each.index].value = {};
+        for_each_child(parent.value, [&](std::string_view name, std::string_view value) {
+            for (const child& each : parent.children)
+                if (each.name == name) nodes_[each.index].value = value;
+        });
+    }
 }
 
 bool are_equal_scalars(std::string_view left, std::string_view right) {

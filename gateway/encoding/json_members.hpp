@@ -40,8 +40,35 @@ read_elements(std::string_view text, std::size_t count_max = SIZE_MAX);
 
 [[nodiscard]] bool is_json_pointer(std::string_view text);
 
-/// The text of the value at a JSON Pointer in valid JSON, or an empty string if there is none.
+/// The text of the value at a JSON Pointer in valid JSON, or an empty string if there is none. If a
+/// member's name is repeated, the last one counts, as in JavaScript.
 [[nodiscard]] std::string_view value_at_pointer(std::string_view text, std::string_view pointer);
+
+/// The same for several pointers and many texts. It parses each pointer once, and scans an object
+/// or array once for all pointers that lead through it.
+class pointer_set {
+public:
+    /// Returns the index of the pointer's value.
+    [[nodiscard]] std::size_t add(std::string_view pointer);
+
+    /// `text` must be valid JSON or empty. The values are views into it.
+    void find(std::string_view text);
+
+    [[nodiscard]] std::string_view value(std::size_t index) const { return nodes_[index].value; }
+
+private:
+    struct child {
+        std::string name;
+        std::size_t index = 0;
+    };
+
+    struct node {
+        std::vector<child> children;
+        std::string_view value;
+    };
+
+    std::vector<node> nodes_{1}; // The root is first, and a parent precedes its children.
+};
 
 /// Compares JSON scalars by value. Numbers are compared exactly, and 1 equals 1.0.
 [[nodiscard]] bool are_equal_scalars(std::string_view left, std::string_view right);

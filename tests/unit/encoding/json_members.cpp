@@ -56,4 +56,29 @@ BOOST_AUTO_TEST_CASE(elements_keep_their_text) {
     BOOST_TEST(streamld::read_elements("[ ]").empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_pointer_set_finds_each_value_anew_in_each_text) {
+    const std::vector<std::string_view> pointers{"/a/b", "/a", "/a/c/1", "/x~1y", "/a/b", "/", ""};
+    streamld::pointer_set set;
+    std::vector<std::size_t> indexes;
+    for (const std::string_view pointer : pointers)
+        indexes.push_back(set.add(pointer));
+
+    const std::pair<std::string_view, std::string_view> texts[] = {
+        {R"({"a": {"b":1, "c":[2,"3"]}, "x\/y":4, "":5})", R"(1|{"b":1, "c":[2,"3"]}|"3"|4|1|5|)"},
+        {R"({"a":{"b":1},"\ud800":0,"a":{"c":{"1":2}}})", R"(|{"c":{"1":2}}|2||||)"},
+        {R"({"a":"b"})", R"(|"b"|||||)"},
+        {"7", "||||||"},
+        {"", "||||||"},
+    };
+    for (const auto& [text, expected] : texts) {
+        set.find(text);
+        std::string found;
+        for (std::size_t i = 0; i < pointers.size(); ++i) {
+            BOOST_TEST(set.value(indexes[i]) == streamld::value_at_pointer(text, pointers[i]));
+            found.append(i > 0 ? "|" : "").append(set.value(indexes[i]));
+        }
+        BOOST_TEST(found == std::string(expected).append(text));
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
