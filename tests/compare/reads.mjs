@@ -20,6 +20,13 @@ const sseOptions = [
   { position: "none" },
   { disconnect: "event", id: "epoch" },
 ];
+// A stream's own times would make the period depend on the clock, so the samples take theirs from the payload.
+const bucketOptions = [
+  ["time=/n&step=1s", "time=/n&step=1m"],
+  ["", "&field=/n", "&field=/n&field=/missing"],
+  ["", "&by=key", "&by=/n&by=stream", "&by=key&limit=2"],
+  ["", "&where=/n=1", "&key=k1"],
+];
 const sse = "text/event-stream";
 
 export function drawRead(random) {
@@ -47,6 +54,9 @@ export function drawRead(random) {
       message: { "@type": "SubscriptionRequest", ...source, ...members, keyPrefix, ref: pick([undefined, 1, "r"]) },
       protocols: pick([[], ["streamld.ld+json"]]),
     }),
+    buckets: () => ({
+      path: `${source.match ? `/events/buckets?match=${source.match}&` : `/streams/${source.stream}/buckets?`}${bucketOptions.map(pick).join("")}`,
+    }),
     "Durable Streams": () => ({ path: `/ds/${pick(streams)}?offset=${pick(["-1", "now"])}${pick(["", "&live=sse", "&live=long-poll"])}` }),
   };
   const transport = pick([...Object.keys(transports), "SSE", "SSE", "WebSocket", "WebSocket", "long-poll"]);
@@ -66,9 +76,10 @@ export class Recording {
     else this.#request(gateway, read);
   }
 
-  /** Omits what depends on the clock or on chance. */
+  /** Omits what depends on the clock or on chance, and the field `access` of buckets, which 0.3.0 lacks. */
   get text() {
-    return this.#text.replace(/^(retry: |Date\n|X-Request-Id\n|Stream-Cursor\n).*/gm, "$1").replace(/"streamCursor":"\d+"/g, "");
+    const text = this.#text.includes('"stepMs"') ? this.#text.replace(/^Content-Length\n.*|"access":"\w*",|"nowMs":\d+/gm, "") : this.#text;
+    return text.replace(/^(retry: |Date\n|X-Request-Id\n|Stream-Cursor\n).*/gm, "$1").replace(/"streamCursor":"\d+"/g, "");
   }
 
   /** A long-poll can time out on either side of a commit, and get a repaired row before or after the staleness ends. */
