@@ -326,8 +326,8 @@ void check_payload(std::string_view json, const publication& wanted) {
         throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
     throw problem(
         kind::unsupported_media_type,
-        "a form must be JSON, a lone field `payload` with a JSON value, or one line like a=1&b=2 "
-        "with percent-encoded names and some value; as JSON, it has this error: " +
+        "a form is accepted only if its body is JSON, its only field is `payload` with a JSON "
+        "value, or it is one line like a=1&b=2 with percent-encoded names and some value: " +
             fault +
             "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"
     );
