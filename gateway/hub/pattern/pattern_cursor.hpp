@@ -16,8 +16,8 @@ namespace streamld {
 struct feed_view {
     const journal_position& end;           // Of the last round that the feed has received.
     const journal_place& begins_after;     // Older items are only in the store.
-    const journal_place* newest;           // The last cached item, or null.
-    std::int64_t unread_through;           // The last entry whose events the feed lacks.
+    const journal_place* newest = nullptr; // The last cached item, or null.
+    std::int64_t unread_through = 0;       // The last entry whose events the feed lacks.
     std::optional<std::int64_t> round_end; // Of the reader's round, if the feed is conflated.
 };
 

@@ -109,27 +109,25 @@ boost::asio::awaitable<pattern_opening> pattern_reads::open(feed_key key, patter
 }
 
 boost::asio::awaitable<feed_page> pattern_reads::catch_up(
-    feed_ptr feed,
-    journal_position from,
-    std::int64_t through,
-    name_set_ptr granted,
-    bool is_in_step,
-    read_scale scale
+    feed_ptr feed, journal_position from, name_set_ptr granted, catch_up_options options
 ) {
     // For a crowd, one wider read is cheaper than a read for each key, or a conflation round for
     // each grant.
     constexpr std::size_t separate_reads_max = 16;
     const name_pattern& pattern = feed->key.pattern;
-    if (is_in_step && feed->timer && feed->restricted_subscribers.size() > separate_reads_max)
+    if (options.is_in_step && feed->timer &&
+        feed->restricted_subscribers.size() > separate_reads_max)
         granted = nullptr;
     slice_request wanted = request_for(feed->key, std::move(from), granted);
-    if (is_in_step && !granted && feeds_.count(pattern) > separate_reads_max) wanted.key.clear();
-    wanted.through = through;
+    if (options.is_in_step && !granted && feeds_.count(pattern) > separate_reads_max)
+        wanted.key.clear();
+    wanted.through = options.through;
     wanted.event_bytes = feed->event_bytes;
-    const slice_key key{pattern, wanted.key, position_text(wanted.from), through, wanted.granted};
+    const slice_key key{
+        pattern, wanted.key, position_text(wanted.from), wanted.through, wanted.granted};
     // A running read would not do. The caller may have passed entries that were trimmed since it
     // began, and only a later read has the signal for them.
-    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted), key, scale));
+    auto reading = slices_.join_next(key, read_page(feed, std::move(wanted), key, options.scale));
     const slice_ptr slice = co_await std::move(reading);
     co_return slice->page_for(feed);
 }
@@ -164,7 +162,8 @@ boost::asio::awaitable<feed_page> pattern_reads::read_ahead(
     wanted.through = through;
     wanted.event_bytes = feed->event_bytes;
     std::optional<journal_slice> slice = co_await ahead_.read(reader, std::move(wanted));
-    if (!slice) co_return co_await catch_up(feed, from, store::offset_max, granted, false);
+    const catch_up_options alone;
+    if (!slice) co_return co_await catch_up(feed, from, granted, alone);
     shared_slice page(std::move(from), std::move(*slice), hub_.limits());
     co_return page.page_for(feed);
 }

@@ -50,6 +50,12 @@ struct pattern_opening {
     read_notice notice;
 };
 
+struct catch_up_options {
+    std::int64_t through = store::offset_max; // The last entry to read.
+    bool is_in_step = false; // Other readers probably ask for the same position at the same time.
+    read_scale scale = {};
+};
+
 class pattern_reads {
 public:
     pattern_reads(hub& owner, pattern_feeds& feeds) : hub_(owner), feeds_(feeds) {}
@@ -61,16 +67,9 @@ public:
     boost::asio::awaitable<std::vector<read_signal>>
     late_gaps(feed_ptr feed, journal_position end, name_set_ptr granted);
 
-    /// Reads the next page of the journal. `is_in_step` says that other readers probably ask for
-    /// the same position at the same time. Throws store::error.
-    boost::asio::awaitable<feed_page> catch_up(
-        feed_ptr feed,
-        journal_position from,
-        std::int64_t through,
-        name_set_ptr granted,
-        bool is_in_step,
-        read_scale scale = {}
-    );
+    /// Reads the next page of the journal. Throws store::error.
+    boost::asio::awaitable<feed_page>
+    catch_up(feed_ptr feed, journal_position from, name_set_ptr granted, catch_up_options options);
 
     /// The same for a fast reader that shares no reads.
     boost::asio::awaitable<feed_page> read_ahead(

@@ -123,7 +123,7 @@ pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale sca
         return reads.read_ahead(feed_, cursor_.position(), last_needed_, granted_, slices);
     slices.reset();
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
-    return reads.catch_up(feed_, cursor_.position(), through, granted_, is_in_step(), scale);
+    return reads.catch_up(feed_, cursor_.position(), granted_, {through, is_in_step(), scale});
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {

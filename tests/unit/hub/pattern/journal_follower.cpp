@@ -264,8 +264,7 @@ BOOST_AUTO_TEST_CASE(a_reader_never_gets_a_page_whose_read_began_before_it_asked
         start = co_await first.feeds.reads().open(key, at_head);
     };
     const auto read = [&]() -> boost::asio::awaitable<void> {
-        auto reading =
-            first.feeds.reads().catch_up(start.feed, start.from, store::offset_max, {}, false);
+        auto reading = first.feeds.reads().catch_up(start.feed, start.from, {}, {});
         const feed_page page = co_await std::move(reading);
         sizes.push_back(page.block->items().size());
     };

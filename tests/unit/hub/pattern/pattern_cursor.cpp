@@ -8,7 +8,11 @@
 
 namespace {
 
-using namespace streamld;
+using streamld::feed_view;
+using streamld::journal_place;
+using streamld::journal_position;
+using streamld::next_item;
+using streamld::pattern_cursor;
 
 /// A reader at entry 10, which was the head when it opened, and a feed with the items from 6 to 20.
 struct reader_and_feed {
@@ -73,7 +77,7 @@ BOOST_AUTO_TEST_CASE(the_next_item_follows_from_the_cursor_and_the_feed) {
         {"within a range", stored, [](auto& s) { s.cursor = s.open(7, true); }},
         {"at the end of a range", end_of_range, [](auto& s) { s.cursor = s.open(10, true); }},
         {"a range before its check", stored, [](auto& s) { s.cursor = s.open(7, true); s.read_page(10, 0, true); }},
-        {"a range after a seek", stored, [](auto& s) { s.cursor = s.open(7, true); s.cursor.seek(10, store::offset_max); }},
+        {"a range after a seek", stored, [](auto& s) { s.cursor = s.open(7, true); s.cursor.seek(10, streamld::store::offset_max); }},
         {"only items of others", none_yet, [](auto& s) { s.restrict(); }},
         {"evicted items of others", none_yet, [](auto& s) { s.restrict(); s.begins_after = {25}; }},
         {"items from before the grant", cached, [](auto& s) { s.cursor.set_grant(s.feed, true); }},
