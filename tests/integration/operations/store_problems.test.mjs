@@ -137,7 +137,7 @@ describe("problems of the store", { concurrency: true }, () => {
 
     assert.equal((await call(gateway, "PUT", at("s", "/consumers/c"), { body: '{"offset":1}' })).status, 503);
 
-    assert.match((await listedProblem(gateway, "store-unavailable", /permission/)).remedy, /^grant/);
+    assert.match((await listedProblem(gateway, "store-unavailable", /permission/)).remedy, /streamld sql --engine postgres --roles/);
     await admin.run("GRANT INSERT ON streamld.consumer TO guest");
     await untilHealthy(gateway);
   });
