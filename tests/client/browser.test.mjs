@@ -145,9 +145,10 @@ describe("in a browser, the client", () => {
       await begin(tab, { shared: true, retry: { minimum: 20, maximum: 200 } });
     }
     for (const tab of tabs) await isLive(tab);
-    await until(isOne, "one subscription for all tabs", 60);
+    // A tab that has caught up before an earlier one joins its subscription at the next event.
     await tabs[1].evaluate(() => window.seen.client.publish("s", { n: 301 }));
     for (const tab of tabs) await reached(tab, 301);
+    await until(isOne, "one subscription for all tabs", 60);
     assertDense(await numbers(first), 1, 301);
 
     await first.close();
