@@ -56,7 +56,7 @@ bucket_reader::bucket_reader(
     bucket_result& result
 )
     : shard_(shard), range_(std::move(range)), assumed_step_max_ms_(assumed_step_max_ms),
-      result_(result), sink_(selection, result, range_.epoch, shard.cache.segment_bytes_max()),
+      result_(result), sink_(selection, result, range_, shard.cache.segment_bytes_max()),
       cached_(
           shard.cache,
           cache_key_of(range_, selection),
@@ -164,7 +164,7 @@ void bucket_reader::note_scan(clock::time_point read_began_at, clock::time_point
 /// Gives the same notice as a scan of the segment. Events that precede `since` are not missed.
 void bucket_reader::report_losses(const segment_summary& segment) {
     for (const journal_loss& loss : segment.losses) {
-        if (loss.position <= range_.began && loss.next_event_ms < range_.since) continue;
+        if (!range_.is_affected_by(loss)) continue;
         // Another read may have stored the segment after this one had read the bounds.
         store::stream_bounds bounds = bounds_.at(loss.stream);
         bounds.horizon = segment.sources.at(loss.stream).after;
@@ -214,6 +214,7 @@ bucket_reader::outcome bucket_reader::deliver_page(range_place stop) {
 /// The sink is not ready, so the subscription only reports whether it has ended.
 bucket_reader::outcome bucket_reader::wait_until(std::function<bool()> is_over) {
     subscription& source = **source_;
+    source.seek(position_, position_); // Only the reads that work may hold slices.
     const auto deadline = watchdog::clock::now() + shard_.owner.limits().outage_patience;
     const watchdog::member timer(shard_.timers, [&](watchdog::clock::time_point now) {
         if (shard_.owner.is_draining()) source.stop(ending::shutdown);

@@ -12,20 +12,6 @@
 
 namespace streamld {
 
-/// The events of a range. With the selection, the members before the places form the cache's key.
-struct bucket_range {
-    std::string name;                 // Of the stream or the pattern.
-    std::string epoch;                // Of the stream or the journal.
-    std::vector<std::string> granted; // For a pattern, what the client may read.
-    view_options filter;
-    range_place from;
-    range_place to;
-    bool may_skip_start = false; // A trim can remove the first events without causing a gap.
-    // As in the journal_position of a pattern's start.
-    std::int64_t began = 0;
-    std::int64_t since = 0;
-};
-
 class bucket_reader {
 public:
     /// All of these must outlive the reader.

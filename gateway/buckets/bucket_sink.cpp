@@ -1,9 +1,8 @@
 #include "buckets/bucket_sink.hpp"
 
-#include "hub/pattern/feed_block.hpp"
-
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace streamld {
 
@@ -11,6 +10,8 @@ namespace {
 
 constexpr std::size_t segment_groups_max = 1024;
 constexpr std::size_t segment_sources_max = 3584;
+constexpr std::size_t segment_events_min = 4096;
+constexpr std::size_t segment_events_max = 16384;
 constexpr std::size_t small_event_bytes = 256;
 constexpr std::int64_t any_step_ms = std::numeric_limits<std::int64_t>::max();
 
@@ -31,6 +32,7 @@ bucket_summary bucket_sink::empty_segment() const {
 }
 
 void bucket_sink::begin_segment(bool records) {
+    ++segment_number_;
     work_ = 0;
     has_wanted_samples_ = false;
     sources_.clear();
@@ -47,34 +49,55 @@ void bucket_sink::accept_page(range_place stop) noexcept {
 
 void bucket_sink::frames(const frame_slice& slice) {
     // A reader of a mirror's copy can continue in a new epoch.
-    if (slice.block->epoch() != epoch_) recorded_.reset();
+    if (slice.block->epoch() != range_.epoch) recorded_.reset();
     for (std::size_t i = slice.from; i < slice.to && slice.block->sequence(i) <= stop_.first; ++i)
         add(slice.block->stream(), slice.block->event(i));
 }
 
-void bucket_sink::read_journal(const journal_coverage& page) {
+std::size_t bucket_sink::scan(const scanned_page& page) {
     is_ready_ = false;
-    work_ += static_cast<std::int64_t>(page.events);
     is_inside_slice_ = page.is_continued;
     if (page.is_outdated) recorded_.reset();
-    if (!recorded_) return;
-    sources_.insert(page.sources.begin(), page.sources.end());
-    for (const journal_loss& loss : page.losses)
-        if (range_place(loss.position, loss.after) < stop_) losses_.push_back(loss);
+    std::size_t matched = 0;
+    for (const scanned_entry& entry : page.entries) {
+        if (range_place(entry.position, entry.after) >= stop_) break;
+        note_source(entry);
+        work_ += std::ssize(entry.events);
+        for (const store::event_view& event : entry.events) {
+            if (range_place(entry.position, event.offset) > stop_ || !matches(event)) continue;
+            add(entry.stream->name, event);
+            ++matched;
+        }
+    }
+    return matched;
+}
+
+/// Records the entry's stream, and reports the events that it had lost when they were read.
+void bucket_sink::note_source(const scanned_entry& entry) {
+    scanned_stream& stream = *entry.stream;
+    const store::stream_bounds& bounds = stream.page.bounds;
+    if (recorded_ && std::exchange(stream.mark, segment_number_) != segment_number_)
+        sources_.insert({stream.name, {bounds.epoch, std::max(entry.after, bounds.horizon)}});
+    if (bounds.horizon <= entry.after) return;
+    journal_loss loss{entry.position, stream.name, entry.after};
+    if (!entry.events.empty()) loss.next_event_ms = entry.events.front().created_at_ms();
+    if (range_.is_affected_by(loss))
+        result_.omitted.add(store::judge_read({.position = entry.after}, bounds).omitted);
+    if (bounds.horizon > entry.through) recorded_.reset(); // A later read has no such entry.
+    if (recorded_) losses_.push_back(std::move(loss));
+}
+
+bool bucket_sink::matches(const store::event_view& event) const {
+    const view_options& filter = range_.filter;
+    return filter.matches_key(event.key) &&
+           (filter.conditions.empty() || payload_matcher(event).meets(filter.conditions));
 }
 
 bool bucket_sink::may_end_segment() const noexcept {
-    return !is_inside_slice_ || sources_.size() >= segment_sources_max;
-}
-
-std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
-    for (std::size_t i = from; i < to; ++i) {
-        const feed_item& item = block->items()[i];
-        if (range_place(item.place.entry, item.place.sequence) > stop_) break;
-        if (item.kind == item_kind::event) add(item.stream, decode_stored(block->bytes(i, i + 1)));
-        result_.omitted.add(item.omitted);
-    }
-    return to;
+    const std::size_t wanted =
+        std::clamp(8 * sources_.size(), segment_events_min, segment_events_max);
+    return !is_inside_slice_ || sources_.size() >= segment_sources_max ||
+           std::cmp_greater_equal(work_, wanted);
 }
 
 void bucket_sink::add(std::string_view stream, const store::event_view& event) {

@@ -13,6 +13,22 @@
 
 namespace streamld {
 
+struct journal_source {
+    std::string epoch;
+    store::offset_t after = 0; // The segment has the stream's events that follow this one.
+};
+
+/// By stream. They show a later read whether events of the segment have been removed.
+using journal_sources = std::map<std::string, journal_source>;
+
+/// An entry whose first events had already been trimmed.
+struct journal_loss {
+    std::int64_t position = 0;
+    std::string stream;
+    store::offset_t after = 0;
+    std::int64_t next_event_ms = std::numeric_limits<std::int64_t>::max(); // Within the entry.
+};
+
 /// The summary of a part of a range, for any period and any limit of groups. It is immutable once
 /// it is in the cache.
 struct segment_summary {

@@ -13,6 +13,8 @@ namespace {
 
 /// The payload if it is JSON, also under another content type, and otherwise an empty string.
 std::string_view json_payload_of(const store::event_view& stored) {
+    if (stored.is_checked && stored.content_type == store::default_content_type)
+        return stored.payload;
     const store::event_view event = store::as_published(stored);
     const bool is_json = event.content_type.empty() || store::is_json_type(event.content_type);
     const bool is_valid =

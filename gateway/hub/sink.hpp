@@ -4,7 +4,6 @@
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
-#include "hub/journal_coverage.hpp"
 #include "hub/signal.hpp"
 #include "metrics/probes.hpp"
 
@@ -21,6 +20,7 @@ using range_place = std::pair<std::int64_t, offset_t>;
 class feed_block;
 class memory_charge;
 class stream_subscription;
+struct scanned_page;
 
 /// Where a sink keeps the events that it takes.
 struct sink_output {
@@ -85,9 +85,9 @@ public:
     /// A stream's cursor has moved to `scanned`, possibly past events that do not match.
     virtual void moved(offset_t /*scanned*/) {}
 
-    /// A page of a pattern's range in framing::scanned has been read. Its items follow, if it has
-    /// any.
-    virtual void read_journal(const journal_coverage& /*page*/) {}
+    /// Replaces items() in framing::scanned. The sink applies the view itself, and returns the
+    /// number of matching events.
+    virtual std::size_t scan(const scanned_page& /*page*/) { return 0; }
 
     /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
     virtual void overtaken(offset_t /*horizon*/) {}

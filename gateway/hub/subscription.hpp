@@ -66,7 +66,7 @@ public:
     [[nodiscard]] virtual std::int64_t lag() const = 0;
 
     /// Makes a range continue after `from`, which can be anywhere in it. The next page need not go
-    /// beyond `stop`. The range must not read a table.
+    /// beyond `stop`, so equal places discard what was read ahead. The range must not read a table.
     virtual void seek(range_place from, range_place stop) = 0;
     [[nodiscard]] virtual range_place range_position() const noexcept = 0;
 

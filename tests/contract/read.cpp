@@ -83,6 +83,39 @@ CONTRACT_CASE(long_range_follows_the_rules_of_a_page) {
     BOOST_TEST(range_of() == (offsets{1601, 1601}), per_element());
 }
 
+CONTRACT_CASE(many_long_ranges_give_the_pages_of_single_reads) {
+    std::vector<read_request> requests;
+    for (const char* name : {"c", "a", "b"}) {
+        store.publish_many(name, 900);
+        requests.push_back({.stream = name, .after = 100, .through = 700, .events_max = 600});
+    }
+    const auto check = [&] {
+        const auto pages = store.loop.await(
+            store.engine().read_many(requests, 1U << 20U, streamld::tests::in_time())
+        );
+        BOOST_TEST_REQUIRE(pages.size() == requests.size());
+        for (std::size_t i = 0; i < pages.size(); ++i) {
+            const auto single = store.read(requests[i]);
+            offsets found;
+            for (const auto& event : pages[i].events)
+                found.push_back(std::stoll(std::string(event.payload)));
+            BOOST_TEST(found == single.offsets(), per_element());
+            BOOST_TEST(pages[i].scanned == single.scanned);
+            BOOST_TEST(pages[i].bounds.horizon == single.bounds.horizon);
+        }
+    };
+
+    check();
+    store.trim("a", 300);
+    store.trim("c", 800);
+    check();
+    requests[1].events_max = 250;
+    requests[2].through = 5000;
+    check();
+    requests.push_back({.stream = "missing", .through = 10});
+    check();
+}
+
 CONTRACT_CASE(through_bounds_the_page) {
     store.publish_many("a", 10);
     auto request = page_of("a", 2, 100);

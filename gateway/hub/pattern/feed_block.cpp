@@ -81,8 +81,7 @@ void feed_block::add(
     journal_position at;
     for (std::size_t i = 0; i < piece.events.size(); ++i) {
         const store::event_view& stored = piece.events[i];
-        // A scan applies its period itself, because it also summarizes events for other periods.
-        if (feed.format.how != framing::scanned && is_before_start(from, entry, stored)) continue;
+        if (is_before_start(from, entry, stored)) continue;
         const auto event = filter.apply(feed.view, events, i);
         if (!event) continue;
         if (!builder) {
@@ -102,12 +101,11 @@ void feed_block::add_event(
     block_builder& builder,
     const store::event_view& event
 ) {
-    const bool needs_position = feed.format.how != framing::scanned;
-    const std::string position = needs_position ? position_text(at) : std::string();
+    const std::string position = position_text(at);
     const std::size_t begin = bytes_.size();
     const bool has_id = feed.format.how == framing::sse_bare;
     if (has_id && !feed.format.is_cloud_event()) bytes_.append("id: ").append(position) += '\n';
-    builder.encode(bytes_, event, needs_position ? feed_members(feed, position) : std::string());
+    builder.encode(bytes_, event, feed_members(feed, position));
     if (has_id && feed.format.is_cloud_event()) {
         const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
         bytes_.insert(begin + last, "id: " + position + '\n');

@@ -39,24 +39,6 @@ std::size_t journal_slice::mean_event_bytes() const noexcept {
     return events == 0 ? 0 : bytes / events;
 }
 
-journal_coverage journal_slice::coverage() const {
-    journal_coverage covered{.is_outdated = is_outdated, .is_continued = is_continued};
-    for (const piece& each : pieces) {
-        if (!each.page) continue;
-        const store::journal_entry& entry = each.entry;
-        const store::offset_t horizon = each.page->bounds.horizon;
-        covered.events += each.events.size();
-        if (const auto [source, is_new] = covered.sources.try_emplace(entry.stream); is_new)
-            source->second = {entry.epoch, std::max(entry.after, horizon)};
-        if (horizon <= entry.after) continue;
-        covered.is_outdated |= horizon > entry.through;
-        covered.losses.push_back({entry.position, entry.stream, entry.after});
-        if (!each.events.empty())
-            covered.losses.back().next_event_ms = each.events.front().created_at_ms();
-    }
-    return covered;
-}
-
 std::size_t events_per_page(const hub_limits& limits, const slice_request& wanted) noexcept {
     if (wanted.event_bytes == 0 || !wanted.key.empty()) return limits.page_events_max;
     return std::min(limits.page_events_max, limits.page_bytes_max * 7 / 8 / wanted.event_bytes + 1);

@@ -2,7 +2,6 @@
 // A stretch of the journal together with the events that it names.
 
 #include "hub/hub_limits.hpp"
-#include "hub/journal_coverage.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/view.hpp"
 #include "store/common/read_verdict.hpp"
@@ -59,7 +58,6 @@ struct journal_slice {
     bool is_continued = false; // It is a part of a longer slice, and not the last one.
 
     [[nodiscard]] std::size_t mean_event_bytes() const noexcept;
-    [[nodiscard]] journal_coverage coverage() const;
 };
 
 /// What the event counts toward the size of a page.

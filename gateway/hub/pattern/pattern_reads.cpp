@@ -35,27 +35,23 @@ public:
 
     [[nodiscard]] feed_page page_for(const feed_ptr& feed) {
         auto& [block, readers] = blocks_[feed];
-        const bool is_scan = feed->key.format.how == framing::scanned;
         if (!block) {
             feed->event_bytes = slice_.mean_event_bytes();
             block = std::make_shared<feed_block>();
             event_filter filter;
             for (std::size_t i = 0; i < events_.size(); ++i)
                 block->add(feed->key, from_, slice_.pieces[i], filter, events_[i]);
-            if (!is_scan) block->finish();
+            block->finish();
         }
         const std::int64_t head =
             from_.place.table_stream || slice_.is_outdated ? store::offset_max : slice_.head;
         const bool reaches_head = slice_.scanned >= journal_place{head};
-        const auto coverage =
-            is_scan ? std::make_shared<journal_coverage>(slice_.coverage()) : nullptr;
         return {
             slice_.verdict,
             slice_.scanned,
             reaches_head,
             block,
             head,
-            coverage,
             ++readers,
             is_shared,
             is_whole};
@@ -166,6 +162,14 @@ boost::asio::awaitable<feed_page> pattern_reads::read_ahead(
     if (!slice) co_return co_await catch_up(feed, from, granted, alone);
     shared_slice page(std::move(from), std::move(*slice), hub_.limits());
     co_return page.page_for(feed);
+}
+
+std::shared_ptr<journal_scan> pattern_reads::scan(
+    const feed_ptr& feed, journal_position from, std::int64_t through, const name_set_ptr& granted
+) {
+    slice_request wanted = request_for(feed->key, std::move(from), granted);
+    wanted.through = through;
+    return std::make_shared<journal_scan>(hub_, allowance_, std::move(wanted));
 }
 
 boost::asio::awaitable<feed_page>

@@ -4,6 +4,7 @@
 
 #include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
+#include "hub/pattern/journal_scan.hpp"
 #include "hub/pattern/slice_read_ahead.hpp"
 #include "hub/read_notice.hpp"
 
@@ -21,10 +22,9 @@ struct feed_page {
     feed_block_ptr block;
     // The journal reports all that the page lacks by this entry. offset_max if that is unknown.
     std::int64_t gaps_through = store::offset_max;
-    std::shared_ptr<const journal_coverage> coverage = {}; // Only for framing::scanned.
-    std::size_t readers = 1;                               // That have received this block so far.
-    bool is_shared = false;                                // Another reader has joined the read.
-    bool is_whole = false; // The read was not halved; see read_scale.
+    std::size_t readers = 1; // That have received this block so far.
+    bool is_shared = false;  // Another reader has joined the read.
+    bool is_whole = false;   // The read was not halved; see read_scale.
 
     void end_at_last_item() {
         scanned = block->last();
@@ -80,6 +80,14 @@ public:
         slice_read_ahead::cursor& reader
     );
 
+    /// For a range in framing::scanned.
+    [[nodiscard]] std::shared_ptr<journal_scan> scan(
+        const feed_ptr& feed,
+        journal_position from,
+        std::int64_t through,
+        const name_set_ptr& granted
+    );
+
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
     /// different permissions cannot share the page. Throws store::error.
     boost::asio::awaitable<feed_page>
@@ -102,7 +110,8 @@ private:
     hub& hub_;
     pattern_feeds& feeds_;
     single_flight<slice_key, slice_ptr> slices_{hub_.shard_turn(), hub_.queue.jobs()};
-    slice_read_ahead ahead_{hub_};
+    slice_allowance allowance_{hub_.limits().memory};
+    slice_read_ahead ahead_{hub_, allowance_};
 };
 
 } // namespace streamld

@@ -50,13 +50,15 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     leave_feed();
     granted_ = std::move(granted);
     slices_.reset();
+    scan_.reset();
     buffer_.clear();
     join_feed();
     recheck_staleness();
 }
 
 void pattern_subscription::seek(range_place from, range_place stop) {
-    last_needed_ = stop.first;
+    if (from != range_position() || stop <= from || stop.first > scan_end_) scan_.reset();
+    if (!scan_) scan_end_ = stop.first;
     cursor_.seek(from.first, from.second);
 }
 
@@ -113,14 +115,14 @@ bool pattern_subscription::is_in_step() const noexcept {
     return is_caught_up() && (round_ || cursor_.needs_unread(view_feed()));
 }
 
-/// A scan never waits for its client. A connection must first show that it keeps up.
+/// A connection must first show that it keeps up.
 boost::asio::awaitable<feed_page>
 pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale scale) {
     pattern_reads& reads = feeds_.reads();
     if (cursor_.place().table_stream) return reads.load_table(feed_, cursor_.position(), granted_);
     const bool is_fast = may_read_ahead_ && scale.halvings == 0 && sink_.output().is_streamed;
-    if (!round_ && (is_fast || feed_->key.format.how == framing::scanned))
-        return reads.read_ahead(feed_, cursor_.position(), last_needed_, granted_, slices);
+    if (!round_ && is_fast)
+        return reads.read_ahead(feed_, cursor_.position(), cursor_.head().entry, granted_, slices);
     slices.reset();
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
     return reads.catch_up(feed_, cursor_.position(), granted_, {through, is_in_step(), scale});
@@ -131,6 +133,7 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     slice_read_ahead::cursor slices = std::exchange(slices_, nullptr);
     if (cursor_.needs_gap_check()) co_return co_await check_late_gaps();
     cursor_.leave_feed();
+    if (feed_->key.format.how == framing::scanned) co_return co_await send_scanned();
     const std::size_t batch_bytes_max = begin_batch();
     if (const auto batch = buffer_.next_batch(cursor_.place(), batch_bytes_max)) {
         send_page(*batch);
@@ -153,16 +156,28 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     co_return std::nullopt;
 }
 
+boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_scanned() {
+    if (!scan_) scan_ = feeds_.reads().scan(feed_, cursor_.position(), scan_end_, granted_);
+    const std::shared_ptr<journal_scan> scan = scan_;
+    const journal_scan::page page = co_await scan->read();
+    if (!may_send()) scan_.reset();
+    if (!scan_) co_return std::nullopt;
+    if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
+    cursor_.begin_page(page.scanned, store::offset_max);
+    count_sent(sink_.scan(page.content));
+    skip_to(page.scanned);
+    co_return std::nullopt;
+}
+
 /// Returns false if the sink or the memory budget did not take all of the page.
 bool pattern_subscription::send_page(const feed_page& page) {
     cursor_.begin_page(page.scanned, page.gaps_through);
-    if (page.coverage) sink_.read_journal(*page.coverage);
     const journal_place end =
         has_fixed_end(kind_) ? cursor_.head() : journal_place{store::offset_max};
     if (!send_items(page.block, end, false)) return false;
     skip_to(page.scanned);
     cursor_.end_page(page.reaches_head);
-    if (!page.coverage) end_batch(page.block->memory(), page.readers);
+    end_batch(page.block->memory(), page.readers);
     return true;
 }
 

@@ -65,6 +65,7 @@ private:
 
     boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
     boost::asio::awaitable<feed_page> read_page(slice_read_ahead::cursor& slices, read_scale scale);
+    boost::asio::awaitable<std::optional<read_signal>> send_scanned();
     bool send_page(const feed_page& page);
     [[nodiscard]] bool is_in_step() const noexcept;
     void join_feed();
@@ -83,9 +84,10 @@ private:
     const bool only_loads_table_ =
         cursor_.place().table_stream && cursor_.place().entry == cursor_.head().entry;
     bool may_read_ahead_ = false;
-    std::int64_t last_needed_ = cursor_.head().entry; // Reading ahead ends at this entry.
     slice_read_ahead::cursor slices_;
     page_buffer<feed_page> buffer_;
+    std::shared_ptr<journal_scan> scan_;
+    std::int64_t scan_end_ = cursor_.head().entry;
 };
 
 } // namespace streamld

@@ -1,7 +1,5 @@
 #include "hub/pattern/slice_read_ahead.hpp"
 
-#include "base/memory_budget.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -14,8 +12,7 @@ constexpr std::size_t events_per_stream = 8;
 constexpr std::size_t slice_pages_min = 8;
 constexpr std::size_t slice_pages_max = 32;
 constexpr std::size_t slice_bytes_per_event = 320; // Without the payload.
-constexpr std::size_t shard_slice_bytes_max = std::size_t{28} << 20U;
-constexpr std::chrono::seconds slice_lifetime{4}; // From the read, and again from the first use.
+constexpr std::chrono::seconds slice_lifetime{4};  // From the read, and again from the first use.
 
 std::size_t memory_of(const journal_slice& slice) noexcept {
     std::size_t bytes = sizeof slice;
@@ -30,17 +27,14 @@ std::size_t memory_of(const journal_slice& slice) noexcept {
 } // namespace
 
 struct slice_read_ahead::fetch {
-    fetch(hub& owner, journal_place from)
-        : done(owner.shard_turn()), position(std::move(from)), charge(owner.limits().memory) {}
-
-    void count(std::size_t held) noexcept { charge.set(memory_use::response, bytes = held); }
+    fetch(hub& owner, slice_allowance& allowance, journal_place from)
+        : done(owner.shard_turn()), position(std::move(from)), share(allowance) {}
 
     journal_slice take_page(const hub_limits& limits);
 
     wakeup done;
-    journal_place position; // The pieces after `taken` follow it.
-    std::size_t bytes = 0;  // 0 after the expiry.
-    memory_charge charge;
+    journal_place position;       // The pieces after `taken` follow it.
+    slice_allowance::share share; // Empty after the expiry.
     journal_slice slice;
     std::size_t taken = 0;
     std::exception_ptr fault;
@@ -83,13 +77,13 @@ journal_slice slice_read_ahead::fetch::take_page(const hub_limits& limits) {
 boost::asio::awaitable<std::optional<journal_slice>>
 slice_read_ahead::read(cursor& reader, slice_request wanted) {
     cursor job = std::exchange(reader, nullptr);
-    if (job && (job->bytes == 0 || job->position != wanted.from.place)) job.reset();
+    if (job && (job->share.bytes() == 0 || job->position != wanted.from.place)) job.reset();
     if (!job) job = start(wanted, slice_pages_min);
     if (!job) co_return std::nullopt;
     const bool is_new = !std::exchange(job->is_received, true);
     if (is_new) co_await job->done.wait();
     if (job->fault) std::rethrow_exception(job->fault);
-    if (job->bytes == 0) co_return std::nullopt;
+    if (job->share.bytes() == 0) co_return std::nullopt;
     if (is_new) job->expires_at = std::chrono::steady_clock::now() + slice_lifetime;
 
     const journal_slice& slice = job->slice;
@@ -106,20 +100,16 @@ slice_read_ahead::read(cursor& reader, slice_request wanted) {
     co_return page;
 }
 
-/// A slice takes at most half of what is free, and never memory that other responses may need.
+/// A slice takes at most half of what is free.
 slice_read_ahead::cursor slice_read_ahead::start(slice_request wanted, std::size_t pages) {
     const hub_limits& limits = hub_.limits();
     std::erase_if(fetches_, [](const std::weak_ptr<fetch>& each) { return each.expired(); });
-    std::size_t room = shard_slice_bytes_max;
-    for (const auto& each : fetches_)
-        room -= std::min(room, each.lock()->bytes);
-    if (limits.memory != nullptr) room = std::min(room, limits.memory->spare_bytes());
     const std::size_t page_bytes =
         limits.page_bytes_max + limits.page_events_max * slice_bytes_per_event;
-    pages = std::min(pages, room / 2 / page_bytes);
+    pages = std::min(pages, allowance_.free_bytes() / 2 / page_bytes);
     if (pages < 2 || wanted.event_bytes > limits.page_bytes_max) return nullptr;
-    auto job = std::make_shared<fetch>(hub_, wanted.from.place);
-    job->count(pages * page_bytes);
+    auto job = std::make_shared<fetch>(hub_, allowance_, wanted.from.place);
+    job->share.set(pages * page_bytes);
     fetches_.push_back(job);
     hub_.queue.jobs().spawn("read a slice ahead", run(job, std::move(wanted), pages));
     return job;
@@ -134,7 +124,7 @@ slice_read_ahead::run(cursor job, slice_request wanted, std::size_t pages) {
         limits.page_events_max *= pages;
         limits.page_bytes_max *= pages;
         job->slice = co_await read_slice(*engine, limits, std::move(wanted));
-        job->count(std::max(job->bytes, memory_of(job->slice)));
+        job->share.set(std::max(job->share.bytes(), memory_of(job->slice)));
     } catch (...) {
         job->fault = std::current_exception();
     }
@@ -149,7 +139,7 @@ void slice_read_ahead::expire(std::chrono::steady_clock::time_point now) noexcep
         const cursor job = each.lock();
         if (!job || now < job->expires_at) return !job;
         job->slice = {};
-        job->count(0);
+        job->share.set(0);
         return true;
     });
 }

@@ -14,48 +14,67 @@ using boost::asio::awaitable;
 
 constexpr std::size_t page_events_max = 65536; // What one statement may gather.
 
-// A page with this many events is read with read_range.sql, if possible.
+// Pages with this many events together are read with read_ranges.sql, if possible.
 constexpr offset_t range_events_min = 1024;
 
 bool is_sparse(const read_request& request) noexcept {
     return !request.offsets.empty() || request.includes_kept;
 }
 
-/// The number of events that read_range() should read, or 0 if it does not suit the requests.
-offset_t range_length(const std::vector<read_request>& requests) noexcept {
-    const read_request& first = requests.front();
-    if (requests.size() > 1 || is_sparse(first) || !first.key.empty()) return 0;
-    const auto events_max = static_cast<offset_t>(std::min(first.events_max, page_events_max));
-    const offset_t count = std::min(first.through - first.after, events_max);
-    return first.through != offset_max && count >= range_events_min ? count : 0;
+/// The last sequence number that a request without a filter can get.
+offset_t range_end(const read_request& request) noexcept {
+    const auto events_max = static_cast<offset_t>(std::min(request.events_max, page_events_max));
+    return std::clamp(request.through, request.after, request.after + events_max);
 }
 
-/// Returns no page unless the next `count` events all exist and fit it. The bounds come from a
-/// later snapshot than the events, so they show any trim that has removed some.
-awaitable<std::vector<event_page>>
-read_range(connection& db, read_request request, offset_t count, deadline_t deadline) {
-    query events(
-        query_file("read/read_range"),
-        request.stream,
-        request.after,
-        request.after + count,
-        request.bytes_max
-    );
-    const std::vector<read_request> only_bounds(1, {.stream = request.stream, .events_max = 0});
+bool are_long_ranges(const std::vector<read_request>& requests) noexcept {
+    offset_t events = 0;
+    for (const read_request& request : requests) {
+        if (is_sparse(request) || !request.key.empty() || request.through == offset_max)
+            return false;
+        events += range_end(request) - request.after;
+    }
+    return events >= range_events_min;
+}
+
+/// Returns no pages unless they are all complete. The bounds come from a later snapshot than the
+/// events, so they show any trim or deletion that has removed some.
+awaitable<std::vector<event_page>> read_ranges(
+    connection& db,
+    const std::vector<read_request>& requests,
+    std::size_t bytes_max,
+    deadline_t deadline
+) {
+    column_arrays<std::string_view, offset_t, offset_t> ranges;
+    std::vector<read_request> only_bounds;
+    for (const read_request& request : requests) {
+        ranges.add_row(request.stream, request.after, range_end(request));
+        only_bounds.push_back({.stream = request.stream, .events_max = 0});
+        bytes_max = std::min(bytes_max, request.bytes_max);
+    }
+    const char* const parts = requests.size() == 1 ? ":is_single" : "";
+    query events(query_file("read/read_ranges", parts), ranges, bytes_max);
     query bounds = pages_query(only_bounds, 1);
     auto statements =
         pipeline_of(index_plans_query(), events.allow_prepare(), bounds.allow_prepare());
     const std::vector<result> results = co_await db.exchange(std::move(statements), deadline);
 
-    const result& rows = results.at(1);
     std::vector<event_page> pages = pages_in(results.at(2));
-    event_page& page = pages.at(0);
-    page.scanned = std::min(request.after + count, page.bounds.head);
-    const bool is_complete = rows.rows() > 0 && rows.rows() == page.scanned - request.after;
-    if (is_complete && page.bounds.horizon <= request.after)
-        add_events(page, rows);
-    else
-        pages.clear();
+    add_ranges(pages, results.at(1));
+    for (std::size_t i = 0; i < requests.size(); ++i) {
+        const read_request& request = requests[i];
+        event_page& page = pages.at(i);
+        const offset_t after = std::max(request.after, page.bounds.horizon);
+        page.scanned = std::min(range_end(request), page.bounds.head);
+        std::erase_if(page.events, [after](const event_view& each) {
+            return each.offset <= after;
+        });
+        // A trim can leave room for events after the range.
+        const bool may_end = after == request.after || range_end(request) == request.through;
+        const offset_t expected = std::max<offset_t>(page.scanned - after, 0);
+        if (!may_end || page.scanned <= request.after || std::ssize(page.events) != expected)
+            co_return std::vector<event_page>();
+    }
     co_return pages;
 }
 
@@ -120,8 +139,7 @@ awaitable<std::vector<event_page>> read_pages(
     deadline_t deadline
 ) {
     std::vector<event_page> pages;
-    if (const offset_t count = range_length(requests); count > 0)
-        pages = co_await read_range(db, requests.front(), count, deadline);
+    if (are_long_ranges(requests)) pages = co_await read_ranges(db, requests, bytes_max, deadline);
     if (pages.empty()) {
         query select = pages_query(requests, bytes_max);
         select.allow_prepare();

@@ -24,7 +24,7 @@ constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
 constexpr std::size_t journal_rows_max = 4096; // In one page.
 // A request for more entries than a usual page has is read with a plain scan, if that pays.
 constexpr std::size_t scanned_rows_min = 513;
-constexpr std::size_t scanned_rows_max = 16384;
+constexpr std::size_t scanned_rows_max = 65536;
 constexpr std::int64_t tail_bytes_max = 65536;
 
 constexpr const char* unplaced_statement = R"(

@@ -111,8 +111,14 @@ std::vector<event_page> pages_in(const result& rows) {
     return pages;
 }
 
-void add_events(event_page& page, const result& rows) {
-    copy_events(page, rows, 0, rows.rows(), 0);
+void add_ranges(std::vector<event_page>& pages, const result& rows) {
+    if (pages.size() == 1) return copy_events(pages.front(), rows, 0, rows.rows(), 0);
+    for (int first = 0, end = 0; first < rows.rows(); first = end) {
+        const std::int64_t number = rows.integer(first, event_columns);
+        while (end < rows.rows() && rows.integer(end, event_columns) == number)
+            ++end;
+        copy_events(pages.at(static_cast<std::size_t>(number - 1)), rows, first, end, 0);
+    }
 }
 
 journal_entry journal_row::to_entry() const {

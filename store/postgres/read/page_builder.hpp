@@ -10,8 +10,8 @@ namespace streamld::store::postgres {
 /// Converts the result of read_pages.sql or read_sparse_pages.sql.
 [[nodiscard]] std::vector<event_page> pages_in(const result& rows);
 
-/// Adds the result of read_range.sql to a page without events.
-void add_events(event_page& page, const result& rows);
+/// Adds the result of read_ranges.sql to pages without events, one for each range.
+void add_ranges(std::vector<event_page>& pages, const result& rows);
 
 /// Converts the result of streamld.follow_journal(), which must have a row.
 [[nodiscard]] journal_tail journal_tail_in(const result& rows, std::int64_t after);

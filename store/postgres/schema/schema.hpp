@@ -24,7 +24,8 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
 
 [[nodiscard]] bool is_read_only_session(blocking_connection& db);
 
-/// Returns 0 if there is no schema. Throws if the format is unknown, or the role may not read it.
+/// Returns 0 if there is no schema. Throws if the format is unknown, or if the role lacks the
+/// privilege to read the schema.
 [[nodiscard]] int read_format(blocking_connection& db);
 
 /// A revision is a version of the functions within the current format; see sql/update.sql.

@@ -3,9 +3,10 @@
 #include "store/sqlite/read/deletion_runs.hpp"
 #include "store/sqlite/stream_table.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <algorithm>
 #include <map>
-#include <unordered_map>
 
 namespace streamld::store::sqlite {
 
@@ -66,7 +67,7 @@ struct stream_memo {
         ORDER BY position)";
 
     connection& db;
-    std::unordered_map<std::string, std::string> epochs = {};
+    boost::unordered_flat_map<std::string, std::string> epochs = {};
 
     std::optional<journal_entry> live_entry(const statement& row) {
         journal_entry entry = entry_without_epoch(row);
@@ -117,16 +118,19 @@ struct range_cursor {
 
 /// Extends the page by scanning up to `rows` rows. Returns true if it is full or at the head.
 bool scan_journal(
-    connection& db,
+    stream_memo& memo,
     const journal_request& request,
     bool with_deletions,
     std::int64_t rows,
     journal_page& page
 ) {
+    connection& db = memo.db;
     range_cursor ranges{db, page.scanned, page.head, rows, with_deletions};
     const bool is_long = request.entries_max >= stream_memo::entries_min;
     const char* const sql = is_long ? stream_memo::rows : journal_rows;
-    stream_memo memo{db};
+    if (is_long)
+        page.entries.reserve(std::min<std::size_t>(request.entries_max, page.entries.size() + rows)
+        );
     while (const auto range = ranges.next()) {
         const auto row =
             db.query(sql, range->after, range->through, request.prefix, with_deletions);
@@ -265,7 +269,8 @@ journal_page read_journal(connection& db, const journal_request& request, bool w
     page.scanned = request.after;
     if (request.entries_max == 0 || request.after >= page.head) return page;
     if (read_wanted_streams(db, request, with_deletions, page)) return page;
-    if (scan_journal(db, request, with_deletions, sampled_rows, page)) return page;
+    stream_memo memo{db};
+    if (scan_journal(memo, request, with_deletions, sampled_rows, page)) return page;
 
     const std::size_t missing = request.entries_max - page.entries.size();
     const auto wanted = static_cast<std::int64_t>(std::min<std::size_t>(missing, scanned_rows_max));
@@ -280,7 +285,7 @@ journal_page read_journal(connection& db, const journal_request& request, bool w
     if (rows_to_fill > 2 * wanted && search.run(request.prefix))
         search.complete(page);
     else
-        scan_journal(db, request, with_deletions, std::max(rows, scanned_rows_min), page);
+        scan_journal(memo, request, with_deletions, std::max(rows, scanned_rows_min), page);
     return page;
 }
 
