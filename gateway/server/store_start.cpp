@@ -1,8 +1,10 @@
 #include "server/store_start.hpp"
 
 #include "base/log.hpp"
+#include "config/control_groups.hpp"
 #include "server/service_manager.hpp"
 #include "store/open_store.hpp"
+#include "store/write_cache.hpp"
 
 #include <string>
 
@@ -31,7 +33,11 @@ std::unique_ptr<store::engine> open_store(const config& settings, store::store_o
     // SIGTERM ends the process at once during the start, which rolls a migration back.
     store::open_options options = settings.store;
     options.migration_watch = make_migration_logger();
-    return store::open_engine(settings.store_url, options, &observer);
+    auto engine = store::open_engine(settings.store_url, options, &observer);
+    store::write_cache* const cache = store::write_cache_of(*engine);
+    if (const auto limit = memory_limit({}); limit && cache != nullptr)
+        cache->limit_cache(*limit / 8);
+    return engine;
 }
 
 store::job_watch make_migration_logger() {

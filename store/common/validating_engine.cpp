@@ -6,6 +6,7 @@
 #include "store/health.hpp"
 #include "store/read_priority.hpp"
 #include "store/retention_store.hpp"
+#include "store/write_cache.hpp"
 
 namespace streamld::store {
 
@@ -313,6 +314,10 @@ engine& with_priority(engine& opened, read_priority priority) {
 
 store_health* health_of(engine& opened) noexcept {
     return inner_interface<store_health>(opened);
+}
+
+write_cache* write_cache_of(engine& opened) noexcept {
+    return inner_interface<write_cache>(opened);
 }
 
 retention_store& retention_store_of(engine& opened) {

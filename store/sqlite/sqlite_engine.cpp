@@ -18,6 +18,7 @@
 #include "store/sqlite/schema/prepare_database.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 #include "store/sqlite/writer.hpp"
+#include "store/write_cache.hpp"
 
 #include <sqlite3.h>
 
@@ -50,7 +51,10 @@ auto call_operation(Owner& owner, const Arguments&... arguments) {
 }
 
 // The members' order is the order of construction; close() ends them the other way round.
-class sqlite_engine final : public engine, public retention_store, public store_health {
+class sqlite_engine final : public engine,
+                            public retention_store,
+                            public store_health,
+                            public write_cache {
 public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
@@ -330,6 +334,8 @@ public:
     }
 
     [[nodiscard]] incident_list& incidents() noexcept override { return incidents_; }
+
+    void limit_cache(std::size_t bytes) noexcept override { writer_.limit_cache(bytes); }
 
     awaitable<diagnosis> check(work_item work, deadline_t deadline) override {
         diagnosis found;

@@ -19,21 +19,43 @@
 
 #include "store/sqlite/stream_table.hpp"
 
+#include <algorithm>
+
 namespace streamld::store::sqlite {
 
 /// Staging starts if a commit has this many streams, and the stream had an event within
-/// staged_seconds_max. Otherwise, writing an event twice saves nothing.
+/// staging_limits::seconds(). Otherwise, writing an event twice saves nothing.
 inline constexpr std::size_t staged_group_streams_min = 4;
 /// A commit's writes to a stream that exceed one of these two limits fill their own pages.
 inline constexpr std::int64_t staged_commit_events_max = 16;
 inline constexpr std::size_t staged_payload_bytes_max = 2048;
 /// This bounds the work of a read and of a merge.
 inline constexpr std::int64_t staged_stream_events_max = 128;
-/// If the table has more or older rows, each commit merges the streams at its front, and so does an
-/// idle writer. That spreads the work over many commits, and removes the rows of deleted streams.
+/// A stream with fewer staged events than this shares its pages with others. It is merged together
+/// with those in its block of IDs.
+inline constexpr std::int64_t staged_few_events = 16;
+inline constexpr std::int64_t staged_block_streams = 64;
+/// The lowest values of staging_limits.
 inline constexpr std::int64_t staged_rows_target = 65536;
 inline constexpr std::int64_t staged_seconds_max = 10;
 inline constexpr std::size_t staged_copies_bytes_max = std::size_t{32} << 20; // Of all streams.
+
+/// If the table has more or older rows, each commit merges the streams at its front, and so does an
+/// idle writer. That spreads the work over many commits, and removes the rows of deleted streams.
+struct staging_limits {
+    /// A merge of fewer events saves little, so the table grows with the streams that use it.
+    static constexpr std::int64_t rows_per_stream = 5;
+
+    std::int64_t streams = 0;
+
+    [[nodiscard]] std::int64_t rows() const noexcept {
+        return std::max(staged_rows_target, rows_per_stream * streams);
+    }
+
+    [[nodiscard]] std::int64_t seconds() const noexcept {
+        return staged_seconds_max * rows() / staged_rows_target;
+    }
+};
 
 /// Calls `visit` with the row of each staged event after `after`, from newest to oldest.
 template <class Visit>

@@ -199,6 +199,7 @@ void writer::open() {
 write_transaction& writer::begin() {
     engine_.files.check();
     if (!db_) open();
+    db_->transaction.streams().set_size(cache_bytes_);
     const bool has_foreign = db_->transaction.begin();
     if (has_foreign) db_->sweeps.find_work();
     is_idle_ = false;

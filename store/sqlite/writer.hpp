@@ -10,13 +10,15 @@
 // - Smaller commit groups would allow work during each sync, but are slower because each commit has
 //   a fixed cost.
 // - Less frequent checkpoints gain almost nothing, and pause commits for longer.
-// - A larger page cache, mmap, and spreading a checkpoint's writes with sync_file_range gain little
+// - A larger page cache, even with 100,000 streams, mmap, and spreading a checkpoint's writes with
+// sync_file_range gain little
 //   or nothing.
 
 #include "store/sqlite/append/write_queue.hpp"
 #include "store/sqlite/retention/sweeper.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -63,6 +65,10 @@ public:
 
     [[nodiscard]] std::size_t waiting() const noexcept { return queue_.size(); }
 
+    void limit_cache(std::size_t bytes) noexcept {
+        cache_bytes_ = std::min(bytes, stream_cache::default_bytes);
+    }
+
     /// Takes nothing new, finishes what waits, joins. Blocks.
     void stop();
 
@@ -94,6 +100,7 @@ private:
     engine_services& engine_;
     const signals tell_;
     write_queue queue_;
+    std::atomic<std::size_t> cache_bytes_ = stream_cache::default_bytes;
 
     // Only for the writer's thread.
     sweep_plan sweep_;

@@ -2,7 +2,7 @@
 // Copies of one stream's staged events, oldest first, so that a merge need not read them back from
 // the table. The writer's stream_cache owns them, and discards them with the stream's cached row.
 // A merge therefore reads the table after a restart, a rollback or another program's commit, and
-// also if the copies did not fit in staged_copies_bytes_max.
+// also if the copies did not fit in the cache.
 
 #include "store/sqlite/append/event_inserter.hpp"
 

@@ -27,6 +27,28 @@ void insert_from_staging(connection& db, const stream_row& stream) {
     inserter.flush();
 }
 
+struct due_stream {
+    std::string name;
+    std::int64_t staged_count = 0;
+};
+
+/// Returns the streams to merge if this staged event is due, or none if it has been merged.
+std::vector<due_stream> streams_due_with(connection& db, std::int64_t event_id) {
+    constexpr const char* owner =
+        "SELECT name, staged_count FROM streamld_stream WHERE id = ?1 AND head - staged_count < ?2";
+    constexpr const char* block = R"(
+        SELECT name, staged_count
+        FROM streamld_stream
+        WHERE id >= ?1 AND id < ?2 AND staged_count BETWEEN 1 AND ?3)";
+    const std::int64_t id = event_id >> offset_bits;
+    auto due = db.all<due_stream>(owner, id, offset_of(event_id));
+    if (due.empty() || due.front().staged_count == 0 ||
+        due.front().staged_count >= staged_few_events)
+        return due;
+    const std::int64_t first = id - id % staged_block_streams;
+    return db.all<due_stream>(block, first, first + staged_block_streams, staged_few_events - 1);
+}
+
 } // namespace
 
 std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream) {
@@ -54,6 +76,7 @@ std::optional<std::int64_t> drain_staging(
     connection& db,
     std::int64_t events,
     std::int64_t now,
+    staging_limits limits,
     const std::function<void(const std::string&)>& merge
 ) {
     // A row that has a predecessor was merged together with it. Such a row matters only from slot
@@ -63,11 +86,9 @@ std::optional<std::int64_t> drain_staging(
         FROM streamld_staged_event
         WHERE previous_slot = 0 OR slot >= ?1
         ORDER BY slot)";
-    constexpr const char* owner =
-        "SELECT name, staged_count FROM streamld_stream WHERE id = ?1 AND head - staged_count < ?2";
     const auto newest = db.integer("SELECT max(slot) FROM streamld_staged_event").value_or(0);
     const auto first = db.integer("SELECT min(slot) FROM streamld_staged_event").value_or(1);
-    const std::int64_t excess_end = newest - staged_rows_target + 1;
+    const std::int64_t excess_end = newest - limits.rows() + 1;
     std::int64_t budget_end = first + events * deletions_per_merge;
     std::int64_t drained = newest;
     std::optional<std::int64_t> oldest;
@@ -75,18 +96,17 @@ std::optional<std::int64_t> drain_staging(
         const auto [slot, created_at, previous_slot, id] =
             row->get<std::int64_t, std::int64_t, std::int64_t, std::int64_t>();
         // The age is negative if the clock was set back.
-        const bool is_due = slot < excess_end || std::abs(now - created_at) >= staged_seconds_max;
+        const bool is_due = slot < excess_end || std::abs(now - created_at) >= limits.seconds();
         if (!is_due || slot >= budget_end) {
             drained = slot - 1;
             oldest = created_at;
             break;
         }
         if (previous_slot != 0) continue;
-        const auto stream = db.query(owner, id >> offset_bits, offset_of(id));
-        if (!stream->step()) continue;
-        const auto [name, staged_count] = stream->get<std::string, std::int64_t>();
-        budget_end -= staged_count * deletions_per_merge;
-        merge(name);
+        for (const due_stream& stream : streams_due_with(db, id)) {
+            budget_end -= stream.staged_count * deletions_per_merge;
+            merge(stream.name);
+        }
     }
     if (drained >= first) db.run("DELETE FROM streamld_staged_event WHERE slot <= ?1", drained);
     return oldest;

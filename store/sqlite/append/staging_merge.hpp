@@ -23,6 +23,7 @@ std::optional<std::int64_t> drain_staging(
     connection& db,
     std::int64_t events,
     std::int64_t now,
+    staging_limits limits,
     const std::function<void(const std::string&)>& merge
 );
 

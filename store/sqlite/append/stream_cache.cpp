@@ -12,6 +12,20 @@ void stream_cache::begin(std::int64_t now_ms) noexcept {
     changes_ = 0;
     now_ms_ = now_ms;
     has_staged_ = false;
+    while (streams_.size() > 1 + bytes_max_ * 2 / 3 / bytes_per_stream)
+        evict_next();
+}
+
+/// One step of the clock algorithm: a stream stays if it has been used since the previous round.
+void stream_cache::evict_next() noexcept {
+    const std::size_t bucket = next_bucket_++ % streams_.bucket_count();
+    for (auto each = streams_.begin(bucket); each != streams_.end(bucket); ++each) {
+        cached_stream& stream = each->second;
+        if (std::exchange(stream.is_used, false) || &stream.row == last_published_) continue;
+        take_staged_copies(stream);
+        streams_.erase(streams_.find(each->first));
+        return;
+    }
 }
 
 void stream_cache::clear() noexcept {
@@ -21,10 +35,14 @@ void stream_cache::clear() noexcept {
     last_published_ = nullptr;
     last_change_.reset();
     staged_copies_bytes_ = 0;
+    staging_streams_ = 0;
 }
 
 cached_stream* stream_cache::find(const std::string& name) {
-    if (const auto cached = streams_.find(name); cached != streams_.end()) return &cached->second;
+    if (const auto cached = streams_.find(name); cached != streams_.end()) {
+        cached->second.is_used = true;
+        return &cached->second;
+    }
     auto row = find_stream(db_, name);
     return row ? &streams_.emplace(name, cached_stream{std::move(*row)}).first->second : nullptr;
 }
@@ -145,8 +163,8 @@ void stream_cache::report_direct_publish(cached_stream& stream) const {
 // stream are likely to follow before the merge.
 bool stream_cache::should_stage(cached_stream& stream) const {
     const stream_row& row = stream.row;
-    const bool is_active = row.info.last_event_at > now_ms_ / 1000 - staged_seconds_max;
-    if (row.staged_count == 0 && (dirty_.size() < staged_group_streams_min || !is_active))
+    if (row.staged_count == 0 && (dirty_.size() < staged_group_streams_min ||
+                                  row.info.last_event_at <= now_ms_ / 1000 - limits().seconds()))
         return false;
     // The limit varies, so that streams that grow at the same rate are not all merged in one
     // commit.
@@ -197,12 +215,17 @@ void stream_cache::stage(cached_stream& stream, const event_view& event, const p
         const std::size_t before = stream.staged.allocated_bytes();
         stream.staged.add(event, key);
         staged_copies_bytes_ += stream.staged.allocated_bytes() - before;
-        if (staged_copies_bytes_ > staged_copies_bytes_max) take_staged_copies(stream);
+        const std::size_t bytes = staged_copies_bytes_ + streams_.size() * bytes_per_stream;
+        if (staged_copies_bytes_ > staged_copies_bytes_max || bytes > bytes_max_)
+            take_staged_copies(stream);
     }
+    if (!std::exchange(stream.is_staging, true)) ++staging_streams_;
+    staged_at_ms_ = now_ms_;
     inserter_.stage(stream.row, event, key);
 }
 
 staged_copies stream_cache::take_staged_copies(cached_stream& stream) noexcept {
+    if (std::exchange(stream.is_staging, false)) --staging_streams_;
     staged_copies_bytes_ -= stream.staged.allocated_bytes();
     return std::exchange(stream.staged, {});
 }

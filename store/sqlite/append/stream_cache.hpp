@@ -7,6 +7,7 @@
 #include "store/sqlite/append/event_inserter.hpp"
 #include "store/sqlite/append/key_filter.hpp"
 #include "store/sqlite/append/staged_copies.hpp"
+#include "store/sqlite/staging.hpp"
 
 #include <unordered_map>
 
@@ -17,6 +18,8 @@ struct cached_stream {
     std::vector<const checked_append*> pending;
     offset_t pending_events = 0;
     bool has_pending_close = false;
+    bool is_used = true;                // Since the search for a stream to evict has passed it.
+    bool is_staging = false;            // It has staged an event since it was loaded or merged.
     bool may_be_copy = true;            // Until the first write has checked for a mirror's mark.
     std::optional<std::string> capture; // Looked up on first use. Empty if none owns the stream.
     // The hashes of the pending and staged idempotency keys. They are loaded on first use.
@@ -34,9 +37,15 @@ struct cached_stream {
 
 class stream_cache {
 public:
+    static constexpr std::size_t default_bytes = std::size_t{96} << 20;
+    static constexpr std::size_t bytes_per_stream = 512; // An estimate.
+
     explicit stream_cache(connection& db) noexcept : db_(db), inserter_(db) {}
 
-    /// Starts a transaction, whose events get the time `now_ms`.
+    /// The streams get up to two thirds of `bytes`, and their staged copies the rest.
+    void set_size(std::size_t bytes) noexcept { bytes_max_ = bytes; }
+
+    /// Starts a transaction, whose events get the time `now_ms`. Evicts the excess streams.
     void begin(std::int64_t now_ms) noexcept;
 
     /// Returns null if the stream does not exist. The object lives at least until the next begin().
@@ -61,6 +70,13 @@ public:
 
     [[nodiscard]] std::size_t size() const noexcept { return streams_.size(); }
 
+    /// They count only cached streams, so the cache's size bounds them. They have their lowest
+    /// values after clear(), and once staging has stopped.
+    [[nodiscard]] staging_limits limits() const noexcept {
+        const bool has_stopped = std::abs(now_ms_ - staged_at_ms_) >= staged_seconds_max * 1000;
+        return {has_stopped ? 0 : staging_streams_};
+    }
+
     /// The change number that this connection took last, unless the cache was cleared since.
     [[nodiscard]] std::optional<std::int64_t> last_change() const noexcept { return last_change_; }
 
@@ -75,6 +91,7 @@ public:
 private:
     using stream_map = std::unordered_map<std::string, cached_stream>;
 
+    void evict_next() noexcept;
     void take_change();
     std::vector<std::size_t>& recent_keys(cached_stream& stream);
     void load_key_filter(cached_stream& stream);
@@ -94,7 +111,11 @@ private:
     std::optional<std::int64_t> last_change_;
     std::int64_t changes_ = 0;
     std::int64_t now_ms_ = 0;
+    std::size_t bytes_max_ = default_bytes;
+    std::size_t next_bucket_ = 0; // Of streams_, for evict_next().
     std::size_t staged_copies_bytes_ = 0;
+    std::int64_t staging_streams_ = 0;
+    std::int64_t staged_at_ms_ = 0;
     bool has_staged_ = false; // In this transaction.
 };
 

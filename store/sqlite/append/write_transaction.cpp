@@ -11,12 +11,6 @@
 
 namespace streamld::store::sqlite {
 
-namespace {
-
-constexpr std::size_t cached_streams_max = 65536;
-
-} // namespace
-
 write_transaction::write_transaction(
     const database_settings& settings,
     patience how_long,
@@ -68,7 +62,7 @@ bool write_transaction::lock() {
     const std::int64_t version = *db_->integer("PRAGMA data_version");
     const bool has_foreign_commit = version != std::exchange(data_version_, version);
     if (has_foreign_commit) has_user_triggers_.reset();
-    if (has_foreign_commit || has_user_triggers_ == true || streams_.size() > cached_streams_max) {
+    if (has_foreign_commit || has_user_triggers_ == true) {
         record_newest_publish();
         streams_.clear();
     }

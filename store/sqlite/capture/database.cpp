@@ -199,7 +199,12 @@ public:
 
     std::vector<std::int64_t> pending_sweeps() override { return requested_sweeps(db_); }
 
-    void erase_remnants(const stream_range&) override { erase_free_pages(db_, options_.watch); }
+    void erase_remnants(const stream_range&) override {
+        db_.execute(
+            "DELETE FROM streamld_staged_event WHERE slot NOT IN (SELECT slot FROM streamld_staged)"
+        );
+        erase_free_pages(db_, options_.watch);
+    }
 
 private:
     /// Triggers that a rebuild has restored would keep publishing a replaced column.

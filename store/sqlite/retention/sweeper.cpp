@@ -107,7 +107,9 @@ void sweeper::sweep(sweep_piece piece) {
         tx_.streams().merge(tx_.existing(name));
     };
     // The drain must be faster than the publishers, and it both merges and deletes each row.
-    if (plan_.drain_at) schedule_drain(drain_staging(db_, piece.rows * 3 / 2, tx_.now(), merge));
+    const staging_limits limits = tx_.streams().limits();
+    if (plan_.drain_at)
+        schedule_drain(drain_staging(db_, piece.rows * 3 / 2, tx_.now(), limits, merge));
     // The new rows reuse the pages that the drain has freed, which this commit writes anyway.
     tx_.streams().flush();
     delete_hidden_rows(piece, tx_.now());
@@ -123,7 +125,9 @@ void sweeper::schedule_drain(std::optional<std::int64_t> oldest_staged_at) {
     plan_.drain_at.reset();
     if (!oldest_staged_at) return;
     const std::int64_t age = std::abs(std::time(nullptr) - *oldest_staged_at);
-    const std::chrono::seconds wait(std::max<std::int64_t>(staged_seconds_max + 1 - age, 0));
+    // Raised limits end when staging stops, which an idle writer checks each second.
+    const std::int64_t wait_min = tx_.streams().limits().seconds() > staged_seconds_max ? 1 : 0;
+    const std::chrono::seconds wait(std::max(staged_seconds_max + 1 - age, wait_min));
     plan_.drain_at = std::chrono::steady_clock::now() + wait;
 }
 
@@ -163,7 +167,7 @@ void sweeper::committed() noexcept {
 // in the journal are dead too. Those rows are recent, and the estimate counts each position once.
 std::int64_t sweeper::dropped_staged_events(std::int64_t deletions) {
     const std::int64_t head = journal_head(db_);
-    counted_through_ = std::clamp(counted_through_, head - staged_rows_target, head);
+    counted_through_ = std::clamp(counted_through_, head - tx_.streams().limits().rows(), head);
     const auto events = std::min(deletions * staged_stream_events_max, head - counted_through_);
     counted_through_ += events;
     return events;

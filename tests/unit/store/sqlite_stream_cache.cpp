@@ -50,7 +50,7 @@ struct cached_database {
 
     bool drain_leaves_rows(std::int64_t events, std::int64_t at) {
         const auto merge = [this](const std::string& name) { cache.merge(*cache.find(name)); };
-        return sqlite::drain_staging(db, events, at, merge).has_value();
+        return sqlite::drain_staging(db, events, at, cache.limits(), merge).has_value();
     }
 
     std::int64_t rows_in(const std::string& table) {
@@ -138,6 +138,60 @@ BOOST_AUTO_TEST_CASE(drain_removes_the_excess_rows_in_steps_and_the_others_when_
     BOOST_TEST(!drain_leaves_rows(2 * events, now + sqlite::staged_seconds_max));
     BOOST_TEST(rows_in("streamld_staged_event") == 0);
     BOOST_TEST(rows_in("streamld_event") == events);
+}
+
+BOOST_AUTO_TEST_CASE(limits_grow_with_the_streams_that_stage_until_staging_stops) {
+    constexpr int streams = 30'000;
+    publish(streams);
+    BOOST_TEST(cache.limits().rows() == sqlite::staged_rows_target);
+    publish(streams, 4);
+    const std::int64_t rows = rows_in("streamld_staged_event");
+
+    BOOST_TEST(cache.limits().rows() == 5 * streams);
+    BOOST_TEST(drain_leaves_rows(rows, now + sqlite::staged_seconds_max));
+    BOOST_TEST(rows_in("streamld_staged_event") == rows);
+
+    cache.begin((now + sqlite::staged_seconds_max) * 1000);
+    BOOST_TEST(!drain_leaves_rows(2 * rows, now + sqlite::staged_seconds_max));
+    BOOST_TEST(rows_in("streamld_event") == 8 + 5 * streams);
+    cache.begin(now * 1000);
+    BOOST_TEST(cache.limits().streams == 0);
+}
+
+BOOST_AUTO_TEST_CASE(due_stream_is_merged_with_its_neighbors_that_have_few_staged_events) {
+    publish(200);
+    publish(200);
+    streamld::store::checked_append many;
+    many.request.events.assign(sqlite::staged_few_events, streamld::store::new_event("1"));
+    cache.add(*cache.find("s9"), many);
+    cache.flush();
+
+    BOOST_TEST(drain_leaves_rows(1, now + sqlite::staged_seconds_max));
+
+    constexpr const char* unmerged =
+        "SELECT group_concat(name) FROM streamld_stream WHERE staged_count AND id <= 64";
+    BOOST_TEST(db.text_of(unmerged) == "s9,s63");
+    BOOST_TEST(rows_in("streamld_stream WHERE staged_count") == 1 + 200 - 63);
+}
+
+BOOST_AUTO_TEST_CASE(full_cache_evicts_single_streams_and_keeps_the_active_ones) {
+    cache.set_size(1500 * sqlite::stream_cache::bytes_per_stream);
+    streamld::store::checked_append event;
+    event.request.events.emplace_back("1");
+
+    for (int round = 0; round < 300; ++round) {
+        cache.begin(now * 1000);
+        BOOST_TEST_REQUIRE(cache.size() == std::min(4U + 10 * round, 1001U));
+        cache.find("s0");
+        for (int n = 0; n < 10; ++n)
+            cache.add(cache.create("new" + std::to_string(10 * round + n)), event);
+        cache.flush();
+    }
+
+    BOOST_TEST(cache.limits().streams == 1);
+    BOOST_TEST(merges_from_memory("s0"));
+    BOOST_TEST(!merges_from_memory("s1"));
+    BOOST_TEST(cache.find("s1")->head() == 2);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
