@@ -26,31 +26,70 @@ import { shows } from "../support/web_page.mjs";
 const guidePath = "docs/guides/status-page.md";
 const path = "/examples/status.html";
 const states = "#services td:nth-child(-n + 2)";
-const failures = "#failures td:nth-child(-n + 2)";
+const failures = "#failures td:is(:first-child, :last-child)";
 const daySeconds = 86_400;
 const check = (gateway, name, payload = { ok: true, ms: 20 }) =>
   publish(gateway, "status.checks", payload, { query: `?key=${encodeURIComponent(name)}` });
 const secondsAgo = (seconds) => Math.floor(Date.now() / 1000) - seconds;
 
-/** What the page must show for a service today: its percentage, and the mark of each day with its counts. */
+/** What the page must show for a service: its percentage, and for each day its checks, failures and unknown minutes. */
 function computeRow(checks) {
   const today = Math.floor(Date.now() / 1000 / daySeconds);
   const days = Array.from({ length: 30 }, (_, index) => checks.filter(({ time }) => Math.floor(time / daySeconds) === today - 29 + index));
-  const marks = days.map((all) => {
+  const marks = days.map((all, index) => {
     const failed = all.filter(({ ok }) => !ok).length;
-    if (failed === 0) return all.length > 0 ? "day up" : "day unknown";
-    return `day ${failed / all.length < 0.05 ? "partly" : "down"} ${failed} of ${all.length}`;
+    const unknown = index < 29 && all.length > 0 && all.length < 1380 ? 1440 - all.length : 0;
+    return { total: all.length, failed, downMinutes: failed, unknown, kind: failed >= 5 ? "down" : failed > 0 ? "brief" : "" };
   });
   const hundredths = Math.floor((10_000 * days.flat().filter(({ ok }) => ok).length) / days.flat().length);
   return [`${hundredths / 100}%`, ...marks];
 }
 
-/** Runs in the page. */
-const readRows = (rows) =>
-  rows.map((row) => [
-    row.lastChild.textContent,
-    ...[...row.querySelectorAll(".day")].map(({ className, title }) => className + (/ \d+ of \d+/.exec(title)?.[0] ?? "")),
-  ]);
+/** Returns [service, start, minutes] for each run of two or more failures that has ended, newest first. */
+function computeOutages(checks) {
+  const runs = [];
+  const previous = {};
+  for (const { key, time, ok } of checks) {
+    if (!ok && !previous[key]) previous[key] = { key, time, minutes: 0 };
+    if (!ok) previous[key].minutes += 1;
+    if (ok && previous[key]?.minutes > 1) runs.push(previous[key]);
+    if (ok) previous[key] = undefined;
+  }
+  return runs.sort((a, b) => b.time - a.time).map(({ key, time, minutes }) => [key, new Date(1000 * time).toISOString().slice(11, 16), minutes]);
+}
+
+function minutesIn(text = "") {
+  const [days, hours, minutes] = ["d", "h", "min"].map((unit) => Number(new RegExp(`(\\d+) ${unit}\\b`).exec(text)?.[1] ?? 0));
+  return 1440 * days + 60 * hours + minutes;
+}
+
+async function readRows(page) {
+  const rows = await page
+    .locator("#services tr")
+    .evaluateAll((all) =>
+      all.map((row) => [row.lastChild.textContent, ...[...row.querySelectorAll(".day")].map((day) => [day.className, day.title])]),
+    );
+  const markOf = ([className, title], index) => ({
+    total: Number(/ of (\d+)/.exec(title)?.[1] ?? 0),
+    failed: Number(/(\d+) of \d+ checks failed/.exec(title)?.[1] ?? 0),
+    downMinutes: minutesIn(/down for ([^,]*)/.exec(title)?.[1]),
+    unknown: index < 29 ? minutesIn(/unknown for (.*)/.exec(title)?.[1]) : 0,
+    kind: /down|brief/.exec(className)?.[0] ?? "",
+  });
+  return rows.map(([percentage, ...marks]) => [percentage, ...marks.map(markOf)]);
+}
+
+async function readOutages(page, selector = "#failures tr:not(.current)") {
+  const rows = await page.locator(selector).evaluateAll((all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
+  return rows.map(([service, start, duration]) => [service, /\d\d:\d\d/.exec(start)[0], minutesIn(duration)]);
+}
+
+/** One check per minute until now. `isOk` gets the minutes before now, and returns undefined for no check. */
+function checksOf(key, minutes, isOk) {
+  const now = secondsAgo(0);
+  const all = Array.from({ length: minutes + 1 }, (_, index) => minutes - index).map((ago) => ({ key, time: now - 60 * ago, ok: isOk(ago) }));
+  return all.filter(({ ok }) => ok !== undefined);
+}
 
 describe("the status page", () => {
   const open = sharedBrowser();
@@ -64,6 +103,7 @@ describe("the status page", () => {
     await shows(page, states, "gateway", "Up");
     assert.match(await page.locator("#services td:nth-child(3)").textContent(), /^\d+ ms$/);
     await shows(page, ".streamld-name", "gateway");
+    assert.match(await (await fetch(`${guide.url()}/streams/status.checks/events?limit=1`)).text(), /"ms":(0|[1-9]\d*)\.\d{3}\}/);
     const broken = createServer((_, response) => response.writeHead(200, { "Content-Length": 9 }).write("a", () => response.destroy()));
     t.after(() => broken.close());
     await once(broken.listen(0, "127.0.0.1"), "listening");
@@ -110,7 +150,9 @@ describe("the status page", () => {
     await shows(page, ".streamld-state", "Live");
     await shows(page, ".streamld-name", "api", "checkout", "search", "website");
     await shows(page, "#services .Unknown td:first-child", "search");
-    await page.getByRole("img", { name: /partly down, 30\d of 1440 checks failed/ }).waitFor();
+    await page.getByRole("img", { name: /down for 5 h.*, 30\d of 1440 checks failed/ }).click();
+    await shows(page, "#failures td:is(:first-child, :nth-child(3))", "checkout", "5 h", "api", "1 h 10 min", "search", "12 min");
+    await page.getByText(/Single failed checks: [3-7]\d$/).click();
     await check(gateway, "website", { ok: false });
     await shows(page, "#services .Down td:first-child", "website");
     for (const width of [1280, 320])
@@ -123,13 +165,14 @@ describe("the status page", () => {
     assert.equal(sockets, 1);
   });
 
-  it("has the percentages and marks of a plain computation, also after a reconnect and retention", async (t) => {
+  it("has the percentages, marks and outages of a plain computation, also after a reconnect and retention", async (t) => {
     const gateway = await startGateway(t);
+    const now = secondsAgo(0);
     const midnight = Math.floor(secondsAgo(3 * daySeconds) / daySeconds) * daySeconds;
-    let checks = Array.from({ length: 33 * 144 }, (_, index) => secondsAgo(33 * daySeconds - 600 * index))
-      .filter((time) => time < midnight - 9.5 * daySeconds || time > midnight - 7 * daySeconds) // The checker was dead.
+    let checks = Array.from({ length: 33 * 1440 }, (_, index) => now - 60 * (33 * 1440 - index))
+      .filter((time) => time < midnight - 9.5 * daySeconds || time > midnight - 7.2 * daySeconds) // The checker was dead.
       .flatMap((time, index) => [
-        { key: "api", time, ok: index % 1000 !== 0 },
+        { key: "api", time, ok: index % 1000 !== 0 && (index < 10_500 || index > 10_506 || index === 10_503) },
         { key: "shop", time, ok: time < midnight - 1800 || time > midnight + 4 * 3600 },
       ]);
     await seedChecks(gateway, checks);
@@ -138,14 +181,15 @@ describe("the status page", () => {
       checks.push({
         key,
         ok,
+        isLive: true,
         time: Math.floor((await call(target, "GET", at("status.checks", "/events?last=1"))).json.events[0].createdAtMs / 1000),
       });
     };
-    const page = await open(t, gateway.base + path);
+    const page = await open(t, gateway.base + path, { timezoneId: "UTC" });
     const isExact = async () => {
       const read = async () => [
-        await page.locator("#services tr").evaluateAll(readRows),
-        ["api", "shop"].map((name) => computeRow(checks.filter(({ key }) => key === name))),
+        [await readRows(page), await readOutages(page)],
+        [["api", "shop"].map((name) => computeRow(checks.filter(({ key }) => key === name))), computeOutages(checks)],
       ];
       await until(async () => isDeepStrictEqual(...(await read())), "equal rows").catch(async () => assert.deepEqual(...(await read())));
     };
@@ -158,18 +202,81 @@ describe("the status page", () => {
     await gateway.stop();
     await shows(page, `#summary, ${states}`, "Not connected", "api", "Unknown", "shop", "Unknown");
     const other = await startGateway(t, { store: gateway.store });
-    for (const ok of [false, false, true]) await add(other, "shop", ok);
+    for (const ok of [false, true]) await add(other, "shop", ok);
     await other.stop();
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
     await shows(page, "#summary", "1 service up, 1 down");
     await isExact();
 
-    await setRule(gateway, "status.*", { count: 1000 });
-    await trimmedTo(gateway, "status.checks", 1000);
-    checks = checks.slice(-1000);
+    // The rule removes the start of the outage at midnight.
+    checks = checks.filter(({ time }) => time >= midnight);
+    for (const [stream, count] of [
+      ["status.checks", checks.length],
+      ["status.failures", checks.filter(({ ok, isLive }) => !ok && !isLive).length],
+    ]) {
+      await setRule(gateway, stream, { count });
+      await trimmedTo(gateway, stream, count);
+    }
     await page.unrouteAll({ behavior: "ignoreErrors" });
     await page.reload();
     await isExact();
+  });
+
+  it("says since when a service is down, and ends the outage with the next success", async (t) => {
+    const gateway = await startGateway(t);
+    const checks = checksOf("api", 60, (ago) => ago > 24);
+    await seedChecks(gateway, [...checks, ...checksOf("search", 60, (ago) => (ago < 30 ? undefined : ago >= 40))]);
+    const page = await open(t, gateway.base + path, { timezoneId: "UTC" });
+    const start = new Date(1000 * checks.at(-25).time).toISOString().slice(11, 16);
+
+    await page.locator("#failures .current", { hasText: new RegExp(`^apiSince .*${start} UTC2\\d min so farNo response$`) }).waitFor();
+    await shows(page, "#failures tr:not(.current) td:not(:nth-child(2))", "search", "At least 10 min", "HTTP 503");
+
+    await publish(gateway, "status.failures", { status: "502" }, { query: "?key=api" });
+    await check(gateway, "api");
+
+    await shows(page, "#failures .current");
+    await shows(page, failures, "api", "No response, HTTP 502", "search", "HTTP 503");
+  });
+
+  it("lists an old outage behind 200 single failures, and one that has lasted for a week", async (t) => {
+    const gateway = await startGateway(t);
+    const flapping = checksOf("api", 500, (ago) => (ago > 400 ? ago < 450 || ago >= 480 : ago % 2 === 0));
+    await seedChecks(gateway, flapping);
+    const page = await open(t, gateway.base + path);
+
+    await shows(page, "#single-count, #failures td:nth-child(3)", "30 min", "Single failed checks: 200");
+
+    const other = await startGateway(t);
+    await seedChecks(
+      other,
+      checksOf("shop", 8 * 1440, (ago) => ago === 0 || ago > 7 * 1440),
+    );
+    await shows(await open(t, other.base + path), "#single-count, #failures td:nth-child(3)", "7 d", "Single failed checks: 0");
+  });
+
+  it("shows a day's numbers after a tap and for the keyboard, whose focus outlasts new checks", async (t) => {
+    const gateway = await startGateway(t);
+    await seedChecks(
+      gateway,
+      checksOf("the api", 4 * 1440, () => true),
+    );
+    const page = await open(t, gateway.base + path, { hasTouch: true, viewport: { width: 375, height: 700 } });
+    const format = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", timeZone: "UTC" }).format;
+    const dateOf = (daysAgo) => format(1000 * secondsAgo(daysAgo * daySeconds));
+    await shows(page, ".ends span", dateOf(29), dateOf(0));
+
+    await page.keyboard.press("Tab");
+    await page.keyboard.press("ArrowLeft");
+    await shows(page, ".numbers", `${dateOf(1)}: up in 1440 of 1440 checks`);
+    await check(gateway, "the api", { ok: false });
+    await page.locator("#services .brief").waitFor();
+    assert.equal(await page.locator("#services .brief").evaluate((mark) => mark.style.getPropertyValue("--down-share")), "0.10");
+    await page.keyboard.press("ArrowLeft");
+    await shows(page, ".numbers", `${dateOf(2)}: up in 1440 of 1440 checks`);
+
+    await page.locator("#services .day").first().tap();
+    await shows(page, ".numbers", `${dateOf(29)}: unknown, no checks`);
   });
 
   for (const hours of [-5, 5])
@@ -205,7 +312,7 @@ describe("the status page", () => {
     await shows(page, "#summary", "1 service unknown");
   });
 
-  for (const request of [/buckets\?by=key/, /from=latest/, /client\.js/, /status\.css/])
+  for (const request of [/buckets\?by=key/, /failures\/buckets/, /from=latest/, /client\.js/, /status\.css/])
     it(`starts although the request for ${request} fails once`, async (t) => {
       const gateway = await startGateway(t);
       await check(gateway, "api");

@@ -9,21 +9,24 @@ const usualMs = { api: 120, checkout: 190, search: 70, website: 35 };
 const minutesPerDay = 1440;
 
 /**
- * Returns one check per service and minute. One check in 100 is slow, and a few fail. The response time of checkout
- * doubled 11 days ago, and it was down for five hours yesterday. Nobody checked the website for two days of last week,
+ * Returns one check per service and minute. One check in 100 is slow, and one in 3,300 fails by chance. There are three
+ * outages, and the response time of checkout doubled 11 days ago. Nobody checked the website for 44 hours of last week,
  * and search has been silent for two hours.
  */
 export function monthOfChecks() {
   const { real: random } = generator(101);
   const now = Math.floor(Date.now() / 1000);
-  const dayOf = (time) => Math.floor(time / 86_400) - Math.floor(now / 86_400);
-  const isSkipped = (key, time) => (key === "search" && now - time < 7200) || (key === "website" && [-8, -9].includes(dayOf(time)));
-  const isOutage = (key, time) => key === "checkout" && dayOf(time) === -1 && time % 86_400 < 5 * 3600;
+  const today = now - (now % 86_400);
+  const dayOf = (time) => Math.floor((time - today) / 86_400);
+  const isWithin = (time, [day, hour, minutes]) =>
+    time >= today + 86_400 * day + 3600 * hour && time < today + 86_400 * day + 3600 * hour + 60 * minutes;
+  const outages = { api: [-17, 14, 70], checkout: [-2, 3, 300], search: [-24, 9, 12], website: [0, 0, 0] };
+  const isSkipped = (key, time) => (key === "search" && now - time < 7200) || (key === "website" && isWithin(time, [-9, 0, 44 * 60]));
   return Array.from({ length: 30 * minutesPerDay + 1 }, (_, minute) => now - (30 * minutesPerDay - minute) * 60).flatMap((time) =>
     Object.entries(usualMs).flatMap(([key, usual]) => {
       const doubling = key === "checkout" && dayOf(time) > -11 ? 2 : 1;
       const ms = usual * doubling * (0.8 + 0.4 * random()) + (random() < 0.01 ? 500 + 2500 * random() : 0);
-      const ok = !isOutage(key, time) && (time === now || random() > 0.00003);
+      const ok = !isWithin(time, outages[key]) && (time === now || random() > 1 / 3300);
       return isSkipped(key, time) ? [] : { key, time, ok, ms };
     }),
   );
