@@ -342,11 +342,15 @@ describe("the status page", () => {
     const gateway = await startGateway(t);
     const name = "<b>api</b>";
     await check(gateway, name, null);
-    await publish(gateway, "status.failures", null, { query: `?key=${encodeURIComponent(name)}` });
+    const fail = (payload) => publish(gateway, "status.failures", payload, { query: `?key=${encodeURIComponent(name)}` });
+    await fail({ status: "<i>" });
 
     const page = await open(t, gateway.base + path);
 
     await shows(page, states, name, "Down");
     await shows(page, failures, name, "No response");
+    await fail(null);
+    await fail({ status: 500 });
+    await shows(page, failures, name, "No response, HTTP 500");
   });
 });

@@ -26,7 +26,8 @@ export function monthOfChecks() {
     Object.entries(usualMs).flatMap(([key, usual]) => {
       const doubling = key === "checkout" && dayOf(time) > -11 ? 2 : 1;
       const ms = usual * doubling * (0.8 + 0.4 * random()) + (random() < 0.01 ? 500 + 2500 * random() : 0);
-      const ok = !isWithin(time, outages[key]) && (time === now || random() > 1 / 3300);
+      const failsByChance = random() < 1 / 3300 && time < now && dayOf(time) !== outages[key][0];
+      const ok = !failsByChance && !isWithin(time, outages[key]);
       return isSkipped(key, time) ? [] : { key, time, ok, ms };
     }),
   );

@@ -41,7 +41,7 @@ async function writeManualImages() {
   }
 
   await seedChecks(gateway);
-  const statusPage = await openPage({ viewport: { width: 1280, height: 865 } });
+  const statusPage = await openPage({ viewport: { width: 1280, height: 962 } });
   await statusPage.goto(`${gateway.base}/examples/status.html`);
   await statusPage.getByText("Live", { exact: true }).waitFor();
   await statusPage.getByText("services up").waitFor();
