@@ -3,10 +3,9 @@
 #include "store/sqlite/read/deletion_runs.hpp"
 #include "store/sqlite/stream_table.hpp"
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
 #include <algorithm>
 #include <map>
+#include <unordered_map>
 
 namespace streamld::store::sqlite {
 
@@ -67,7 +66,7 @@ struct stream_memo {
         ORDER BY position)";
 
     connection& db;
-    boost::unordered_flat_map<std::string, std::string> epochs = {};
+    std::unordered_map<std::string, std::string> epochs = {};
 
     std::optional<journal_entry> live_entry(const statement& row) {
         journal_entry entry = entry_without_epoch(row);

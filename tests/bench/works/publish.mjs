@@ -71,7 +71,8 @@ export const publishWorks = [
   publish("publish-64", { connections: 64 }, relativeToRedis(1)),
   publish("publish-streams-64", { connections: 64, streams: 64 }, relativeToRedis(0.7)),
   publish("publish-streams-1000", { connections: 64, streams: 1000 }, relativeToRedis(0.7)),
-  besideRedis("publish-streams-100000", "100,000 streams", { streams: 100_000, "warmup-events": 200_000 }),
+  // The staging table grows to 500,000 rows, and its merges come in waves.
+  besideRedis("publish-streams-100000", "100,000 streams", { streams: 100_000, "warmup-events": 800_000, seconds: 15 }),
   besideRedis("publish-slow-sync", "1000 streams, 2 ms more per sync", { streams: 1000 }, withSlowSync),
   publish("publish-1", { connections: 1 }, relativeToRedis(1)),
   publish("publish-1000", { connections: 1000, streams: 100 }, { goals: [{ atLeast: 0.7, of: bareAppend.name }] }),
