@@ -34,6 +34,8 @@ export function drawRead(random) {
   const source = random.chance(0.35) ? { match: pick(patterns) } : { stream: pick(streams) };
   const ownStarts = source.match ? [{ after: `${foreignEpoch}-1` }] : [...streamStarts, { after: 1, epoch: foreignEpoch }];
   const options = { ...pick([...commonStarts, ...ownStarts]), ...pick(filters), ...pick([{}, {}, {}, { conflate: "100ms" }]) };
+  // A pattern repeats a removal at each start of a page of the store, and builds can differ in the size of their pages.
+  if (source.match) delete options.removals;
   const limit = pick([{}, { limit: 4 }]);
   const path = (...more) =>
     `${source.match ? `/events?match=${source.match}&` : `/streams/${source.stream}/events?`}${new URLSearchParams(Object.assign({}, ...more))}`;
