@@ -15,7 +15,7 @@ COPY web/client/package.json web/client/
 COPY web/dashboard/package.json web/dashboard/
 RUN ./dev setup --build
 # Only a change to these files compiles the gateway again.
-COPY CMakeLists.txt CMakePresets.json LICENSE ./
+COPY CHANGELOG.md CMakeLists.txt CMakePresets.json LICENSE ./
 COPY store store/
 COPY gateway gateway/
 COPY web web/

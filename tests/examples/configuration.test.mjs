@@ -1,10 +1,9 @@
 // engines: sqlite
 // builds: release
 //
-// Runs docs/operations/configuration.md, and compares its tables of units with the program.
+// Runs docs/operations/configuration.md, and checks its units.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { runToEnd } from "../support/gateway.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
@@ -34,20 +33,24 @@ test("the examples work, and the reloaded limit applies", async (t) => {
   assert.match(errors, /did you mean --heartbeat.*--max-payload must be a size from 1B to 16MiB.*status 2/s);
 });
 
-test("every unit in the tables has its documented value", async () => {
-  const text = await readFile(new URL(`../../${path}`, import.meta.url), "utf8");
-  const rowsOf = (heading) =>
-    text
-      .split(`### ${heading}\n`)[1]
-      .split("\n#")[0]
-      .match(/^\| `.*/gm);
-  const unitsOf = (row) => row.match(/(?<=`)\w+(?=`)/g);
-  // Each pair must have the same value: a number with a documented unit, and the same amount in another unit.
-  const sizes = rowsOf("Sizes").flatMap((row) => unitsOf(row).map((unit) => [`bytes=1${unit}`, `bytes=${row.replace(/\D/g, "")}`]));
-  const seconds = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-  const durations = rowsOf("Durations").flatMap((row) => unitsOf(row).map((unit) => [`age=1000${unit}`, `age=${seconds[unitsOf(row)[0]]}s`]));
-  const pairs = [...sizes, ...durations];
-  assert.ok(sizes.length > 15 && durations.length > 20, "the tables were found");
+test("every spelling of a unit has its value", async () => {
+  const bytes = [..."KMGT"].flatMap((letter, index) => [
+    [`${letter}B`, 1000 ** (index + 1)],
+    ...["iB", "i", ""].map((suffix) => [letter + suffix, 1024 ** (index + 1)]),
+  ]);
+  const milliseconds = {
+    "ms msec millisecond milliseconds": 1,
+    "s sec secs second seconds": 1000,
+    "m min mins minute minutes": 60_000,
+    "h hr hrs hour hours": 3_600_000,
+    "d day days": 86_400_000,
+    "w week weeks": 604_800_000,
+  };
+  // Each pair must have the same value: a number with the unit, and the same amount in another unit.
+  const pairs = [
+    ...[["B", 1], ...bytes].map(([unit, value]) => [`bytes=1${unit}`, `bytes=${value}`]),
+    ...Object.entries(milliseconds).flatMap(([units, value]) => units.split(" ").map((unit) => [`age=1000${unit}`, `age=${value}s`])),
+  ];
 
   const printed = async (side) => {
     const { code, stdout, stderr } = await runToEnd(["check", ...pairs.map((pair, index) => `--retention=s${index}?${pair[side]}`)]);

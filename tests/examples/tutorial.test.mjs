@@ -12,7 +12,7 @@ import { until } from "../support/wait.mjs";
 describe("the tutorial", () => {
   const open = sharedBrowser();
 
-  test("the web page shows live events, resumes after a restart and reports a gap", async (t) => {
+  test("the web page shows live events, resumes after a restart and reports a gap and a restore", async (t) => {
     const manual = await openManualPage(t, "docs/tutorial.md");
     await manual.run({ until: "5. Watch an event arrive" });
     await manual.listening(8000);
@@ -32,5 +32,10 @@ describe("the tutorial", () => {
     await manual.run();
     await page.reload();
     await shows("Connected", "Some orders are missing (trimmed)", "3: milk", "4: sugar");
+
+    await manual.stop("gateway", "SIGINT");
+    await manual.shell("streamld backup streamld.db backup.db && rm streamld.db* && streamld restore streamld.db backup.db");
+    await manual.start("gateway", `streamld serve --allow-origin ${manual.url(8000, "localhost")}`);
+    await shows("Connected", "Some orders are missing (epoch)", "3: milk", "4: sugar");
   });
 });

@@ -2,7 +2,7 @@
 // same for require(), and the types of both.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
 const web = fileURLToPath(new URL("..", import.meta.url));
@@ -13,6 +13,7 @@ run(process.execPath, compiler, "--build", "--force", "client");
 const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
 await buildForRequire();
+copyFileSync(`${web}../CHANGELOG.md`, `${web}client/dist/CHANGELOG.md`);
 const entryPoints = ["index", "store", "collection", "react"];
 for (const name of [
   ...entryPoints,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""copy_manual.py DIRECTORY: copies README.md and docs/ into the directory, for the Debian package.
+"""copy_manual.py DIRECTORY: copies README.md, CHANGELOG.md and docs/ there, for the Debian package.
 
 The monitoring files and the other configuration examples in docker/ that the manual links to are copied too. A link to
 any other file of the repository would be broken in the package, so it is replaced by the file's path.
@@ -27,7 +27,7 @@ def links_of(page: Path) -> set[Path]:
 
 
 def shipped_files() -> set[Path]:
-    manual = {ROOT / "README.md", *files_in(ROOT / "docs")}
+    manual = {ROOT / "README.md", ROOT / "CHANGELOG.md", *files_in(ROOT / "docs")}
     linked = {target for page in manual if page.suffix == ".md" for target in links_of(page)}
     examples = {path for path in linked & files_in(ROOT / "docker") if path.suffix != ".md"}
     return manual | examples | files_in(ROOT / "docker/monitoring")

@@ -1,7 +1,7 @@
 #pragma once
 // The time limits that Postgres enforces, so that work which the client has abandoned also ends on
-// the server. No limit ends a commit's wait for a standby. Publishes that are sent together wait for
-// a lock as long as the newest of them may.
+// the server. No limit ends a commit's wait for a standby. Publishes that are sent together wait
+// for a lock as long as the newest of them may.
 
 #include "store/engine.hpp"
 #include "store/postgres/libpq/query.hpp"
