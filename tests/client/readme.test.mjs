@@ -32,6 +32,7 @@ describe("the README and the reference of the client", () => {
     // As a clone has it: nothing is installed or built there.
     const isSource = (path) => !["node_modules", "dist"].includes(basename(path));
     await cp(web, join(folder, "web"), { recursive: true, filter: isSource });
+    await cp(join(web, "../CHANGELOG.md"), join(folder, "CHANGELOG.md"));
     await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
     const commands = "npm pack ./web/client; npm install --offline ./streamld-client-*.tgz";
     await run("bash", ["-ec", commands], { cwd: folder, env: { ...process.env, npm_config_audit: "false", npm_config_fund: "false" } });

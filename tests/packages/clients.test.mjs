@@ -27,7 +27,7 @@ describe("from a git URL,", { skip: needsRight("git", "-C", root, "cat-file", "-
     folder = await mkdtemp(join(tmpdir(), "streamld-clients-"));
     version = (await runOk(program, "version")).split(/\s/)[1];
     // A new repository includes uncommitted changes, and is quick to clone.
-    await shell(`git init repository; cd repository; git --work-tree='${root}' add .gitignore package.json web
+    await shell(`git init repository; cd repository; git --work-tree='${root}' add .gitignore CHANGELOG.md package.json web
       git -c user.name=Test -c user.email=test@example.org commit --no-gpg-sign -m Test`);
   });
   after(() => rm(folder, { recursive: true, force: true }));
