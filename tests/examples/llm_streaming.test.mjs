@@ -65,6 +65,10 @@ describe("the guide to LLM responses", () => {
       streamld retention response.demo --close-after 1s`);
     await page.goto(`${site}/#demo`);
     await shows(page, "p, output", "Half a", "Interrupted");
+    await guide.shell(`streamld publish response.stopped '{"type":"text","text":"Enough"}' --close`);
+    await page.goto(`${site}/#stopped`);
+    await shows(page, "p, output", "Enough", "Stopped");
+    await page.goto(`${site}/#demo`);
     await guide.shell("streamld delete response.demo --yes");
     await page.reload();
     await shows(page, "p, output", "", "Expired");

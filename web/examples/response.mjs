@@ -43,6 +43,7 @@ async function produce(id, prompt) {
     for await (const text of generate(prompt)) await publish(id, { type: "text", text });
     await publish(id, { type: "done" }, { close: true });
   } catch (error) {
+    if (error.code === "stream-closed") return; // The response was stopped.
     console.error(`response ${id}: ${error.message}`);
     // If this fails too, the --close-after rule closes the stream later.
     await publish(id, { type: "failed" }, { close: true }).catch(() => {});
