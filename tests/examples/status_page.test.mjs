@@ -152,7 +152,7 @@ describe("the status page", () => {
     await shows(page, "#services .Unknown td:first-child", "search");
     await page.getByRole("img", { name: /down for 5 h.*, 30\d of 1440 checks failed/ }).click();
     await shows(page, "#failures td:is(:first-child, :nth-child(3))", "checkout", "5 h", "api", "1 h 10 min", "search", "12 min");
-    await page.getByText(/Single failed checks: [3-7]\d$/).click();
+    await page.getByText(/Single failed checks: [3-7]\d\b/).click();
     await check(gateway, "website", { ok: false });
     await shows(page, "#services .Down td:first-child", "website");
     for (const width of [1280, 320])
@@ -224,10 +224,10 @@ describe("the status page", () => {
 
   it("says since when a service is down, and ends the outage with the next success", async (t) => {
     const gateway = await startGateway(t);
-    const checks = checksOf("api", 60, (ago) => ago > 24);
+    const checks = checksOf("api", 60, (ago) => (ago === 5 ? undefined : ago > 24));
     await seedChecks(gateway, [...checks, ...checksOf("search", 60, (ago) => (ago < 30 ? undefined : ago >= 40))]);
     const page = await open(t, gateway.base + path, { timezoneId: "UTC" });
-    const start = new Date(1000 * checks.at(-25).time).toISOString().slice(11, 16);
+    const start = new Date(1000 * checks.at(-24).time).toISOString().slice(11, 16);
 
     await page.locator("#failures .current", { hasText: new RegExp(`^apiSince .*${start} UTC2\\d min so farNo response$`) }).waitFor();
     await shows(page, "#failures tr:not(.current) td:not(:nth-child(2))", "search", "At least 10 min", "HTTP 503");
@@ -239,13 +239,17 @@ describe("the status page", () => {
     await shows(page, failures, "api", "No response, HTTP 502", "search", "HTTP 503");
   });
 
-  it("lists an old outage behind 200 single failures, and one that has lasted for a week", async (t) => {
+  it("lists an old outage behind 200 single failures or 100 short outages, and one that has lasted for a week", async (t) => {
     const gateway = await startGateway(t);
     const flapping = checksOf("api", 500, (ago) => (ago > 400 ? ago < 450 || ago >= 480 : ago % 2 === 0));
     await seedChecks(gateway, flapping);
     const page = await open(t, gateway.base + path);
 
-    await shows(page, "#single-count, #failures td:nth-child(3)", "30 min", "Single failed checks: 200");
+    await shows(page, "#single-count, #failures td:nth-child(3)", "30 min", "Single failed checks: 200 (the newest 50 are listed)");
+
+    const pairs = await startGateway(t);
+    await seedChecks(pairs, checksOf("api", 500, (ago) => (ago > 400 ? ago < 450 || ago >= 480 : ago % 4 < 2)));
+    await shows(await open(t, pairs.base + path), "#failures tr:last-child td:nth-child(3), #omitted", "30 min", "Shorter outages that are not listed: 81");
 
     const other = await startGateway(t);
     await seedChecks(
@@ -253,6 +257,39 @@ describe("the status page", () => {
       checksOf("shop", 8 * 1440, (ago) => ago === 0 || ago > 7 * 1440),
     );
     await shows(await open(t, other.base + path), "#single-count, #failures td:nth-child(3)", "7 d", "Single failed checks: 0");
+  });
+
+  it("finds each service's interval, also that of a loop that waits for timeouts", async (t) => {
+    const gateway = await startGateway(t);
+    const now = secondsAgo(0);
+    const start = now - (now % daySeconds) - 2 * daySeconds + 3600;
+    const intervals = { fast: [10, 10], loop: [62, 72], slow: [300, 300] };
+    const checks = Object.entries(intervals).flatMap(([key, [usual, failing]]) => {
+      const own = [];
+      for (let time = start - 2 * daySeconds; time < now; time += own.at(-1).ok ? usual : failing)
+        own.push({ key, time, ok: time < start || time >= start + 6 * 3600 });
+      return own;
+    });
+    await seedChecks(gateway, checks.sort((a, b) => a.time - b.time));
+
+    const page = await open(t, gateway.base + path);
+
+    await shows(page, "#failures td:nth-child(3)", "6 h", "6 h", "6 h");
+    for (const row of await readRows(page))
+      assert.deepEqual(row.slice(-4, -1).map(({ downMinutes, unknown }) => [downMinutes, unknown]), [[0, 0], [360, 0], [0, 0]]);
+  });
+
+  it("stays live if the failures are deleted or may not be read", async (t) => {
+    const gateway = await startGateway(t);
+    await seedChecks(gateway, checksOf("api", 20, (ago) => ago < 10));
+    await deleteStream(gateway, "status.failures");
+    await shows(await open(t, gateway.base + path), "#summary, #omitted", "1 service up", "The failures could not be read.");
+
+    const restricted = await startGateway(t, { store: gateway.store, args: ["--anonymous-grant", '{"subscribe":["status.checks"]}'] });
+    const page = await open(t, restricted.base + path);
+    await shows(page, "#summary, #omitted", "1 service up", "The failures could not be read.");
+    await check(gateway, "api", { ok: false });
+    await shows(page, "#summary", "1 service down");
   });
 
   it("shows a day's numbers after a tap and for the keyboard, whose focus outlasts new checks", async (t) => {
@@ -315,6 +352,7 @@ describe("the status page", () => {
   for (const request of [/buckets\?by=key/, /failures\/buckets/, /from=latest/, /client\.js/, /status\.css/])
     it(`starts although the request for ${request} fails once`, async (t) => {
       const gateway = await startGateway(t);
+      await check(gateway, "api", { ok: false });
       await check(gateway, "api");
       const page = await open(t, "about:blank");
       await page.route(request, (route) => route.abort(), { times: 1 });
