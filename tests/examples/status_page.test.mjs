@@ -248,8 +248,16 @@ describe("the status page", () => {
     await shows(page, "#single-count, #failures td:nth-child(3)", "30 min", "Single failed checks: 200 (the newest 50 are listed)");
 
     const pairs = await startGateway(t);
-    await seedChecks(pairs, checksOf("api", 500, (ago) => (ago > 400 ? ago < 450 || ago >= 480 : ago % 4 < 2)));
-    await shows(await open(t, pairs.base + path), "#failures tr:last-child td:nth-child(3), #omitted", "30 min", "Shorter outages that are not listed: 81");
+    await seedChecks(
+      pairs,
+      checksOf("api", 500, (ago) => (ago > 400 ? ago < 450 || ago >= 480 : ago % 4 < 2)),
+    );
+    await shows(
+      await open(t, pairs.base + path),
+      "#failures tr:last-child td:nth-child(3), #omitted",
+      "30 min",
+      "Shorter outages that are not listed: 81",
+    );
 
     const other = await startGateway(t);
     await seedChecks(
@@ -270,18 +278,31 @@ describe("the status page", () => {
         own.push({ key, time, ok: time < start || time >= start + 6 * 3600 });
       return own;
     });
-    await seedChecks(gateway, checks.sort((a, b) => a.time - b.time));
+    await seedChecks(
+      gateway,
+      checks.sort((a, b) => a.time - b.time),
+    );
 
     const page = await open(t, gateway.base + path);
 
     await shows(page, "#failures td:nth-child(3)", "6 h", "6 h", "6 h");
     for (const row of await readRows(page))
-      assert.deepEqual(row.slice(-4, -1).map(({ downMinutes, unknown }) => [downMinutes, unknown]), [[0, 0], [360, 0], [0, 0]]);
+      assert.deepEqual(
+        row.slice(-4, -1).map(({ downMinutes, unknown }) => [downMinutes, unknown]),
+        [
+          [0, 0],
+          [360, 0],
+          [0, 0],
+        ],
+      );
   });
 
   it("stays live if the failures are deleted or may not be read", async (t) => {
     const gateway = await startGateway(t);
-    await seedChecks(gateway, checksOf("api", 20, (ago) => ago < 10));
+    await seedChecks(
+      gateway,
+      checksOf("api", 20, (ago) => ago < 10),
+    );
     await deleteStream(gateway, "status.failures");
     await shows(await open(t, gateway.base + path), "#summary, #omitted", "1 service up", "The failures could not be read.");
 
