@@ -64,7 +64,7 @@ awaitable<journal_scan::page> journal_scan::read() {
         slice_ = co_await next_slice_.take();
         const bool has_more = slice_.verdict == store::verdict::resolvable &&
                               slice_.scanned < journal_place{wanted_.through};
-        if (has_more && wanted_.event_bytes <= hub_.limits().page_bytes_max)
+        if (has_more && is_long() && wanted_.event_bytes <= hub_.limits().page_bytes_max)
             start(next_slice_, read_events());
     }
     co_return take_page();
@@ -81,6 +81,7 @@ journal_scan::page journal_scan::take_page() {
         for (const store::event_view& event : events)
             bytes += stored_bytes(event);
     }
+    ++pages_taken_;
     const auto entries = std::span(slice_.entries).subspan(first, taken_ - first);
     const bool is_continued = taken_ < slice_.entries.size();
     page taken{slice_.verdict, slice_.scanned, {entries, slice_.is_outdated, is_continued}};
@@ -114,8 +115,9 @@ awaitable<scan_slice> journal_scan::read_events() {
     if (!plan_ || plan_->is_finished()) {
         if (!next_plan_.is_started) start(next_plan_, read_plan());
         plan_ = co_await next_plan_.take();
-        if (plan_->end() < journal_place{wanted_.through}) start(next_plan_, read_plan());
     }
+    if (is_long() && !next_plan_.is_started && plan_->end() < journal_place{wanted_.through})
+        start(next_plan_, read_plan());
     const auto began = clock::now();
     const hub_limits& limits = hub_.limits();
     store::read_request model{.events_max = std::min(entries_max_, reserve_events())};
@@ -161,9 +163,18 @@ void journal_scan::measure(const scan_slice& slice) {
             bytes += stored_bytes(event);
     }
     share_.set(std::max(share_.bytes(), bytes));
+    // A read by key spreads its few events over all the entries that it has passed.
+    const bool has_key = !wanted_.key.empty();
+    if (has_key) events = std::max(events, slice.entries.size());
     if (events == 0) return;
-    wanted_.event_bytes = bytes / events;
+    wanted_.event_bytes = std::max(bytes / events, has_key ? assumed_event_bytes : 0);
     overhead_bytes_ = bytes_per_stream * std::min(slice.streams.size(), events) / events;
+}
+
+/// Each viewer of a chart scans its first segment itself, and may then wait for another viewer.
+/// Reading ahead would waste that much for each of them.
+bool journal_scan::is_long() const noexcept {
+    return pages_taken_ >= scan_pages_min;
 }
 
 /// True if a longer read could time out.

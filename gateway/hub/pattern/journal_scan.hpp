@@ -49,6 +49,7 @@ private:
     boost::asio::awaitable<scan_slice> read_events();
     [[nodiscard]] std::size_t reserve_events();
     void measure(const scan_slice& slice);
+    [[nodiscard]] bool is_long() const noexcept;
     [[nodiscard]] bool is_slow(std::chrono::steady_clock::time_point began) const;
     [[nodiscard]] page take_page();
 
@@ -60,6 +61,7 @@ private:
     background_read<scan_plan> next_plan_{wakeup(hub_.shard_turn())};
     scan_slice slice_;
     std::size_t taken_ = 0; // Entries of slice_.
+    std::size_t pages_taken_ = 0;
     background_read<scan_slice> next_slice_{wakeup(hub_.shard_turn())};
     std::size_t entries_max_;        // For the next plan.
     std::size_t length_;             // Of the next slice, in sequence numbers.

@@ -131,6 +131,21 @@ describe("the summaries of buckets", () => {
     assert.ok(cost > edges && cost < 0.6 * 6 * total, `${cost} events`);
   });
 
+  test("one large event of a key does not multiply the reads of that key's chart", async (t) => {
+    const gateway = await startGateway(t);
+    const streams = streamNames("m", 500);
+    const eventOf = (stream, round) =>
+      stream === "m.7" ? { key: "hot", payload: { v: 1, pad: round === 0 ? pad.repeat(60) : "" } } : { key: "other", payload: 1 };
+    await publishRounds(gateway, streams, 40, eventOf);
+    const reads = () => metric(gateway, "streamld_store_reads_total");
+    const before = await reads();
+
+    assert.equal(await countOf(gateway, "/events/buckets?match=m.*&field=/v&key=hot"), 40);
+
+    const cost = (await reads()) - before;
+    assert.ok(cost <= 30, `${cost} reads for 20,000 entries`);
+  });
+
   test("a read whose step follows from the limit of buckets is cached too", async (t) => {
     const gateway = await startGateway(t);
     // 160 series with 400 samples each are too many buckets of 10 seconds, although the period has only 400.
