@@ -136,14 +136,14 @@ describe("the summaries of buckets", () => {
     const streams = streamNames("m", 500);
     const eventOf = (stream, round) =>
       stream === "m.7" ? { key: "hot", payload: { v: 1, pad: round === 0 ? pad.repeat(60) : "" } } : { key: "other", payload: 1 };
-    await publishRounds(gateway, streams, 40, eventOf);
+    await publishRounds(gateway, streams, 80, eventOf);
     const reads = () => metric(gateway, "streamld_store_reads_total");
     const before = await reads();
 
-    assert.equal(await countOf(gateway, "/events/buckets?match=m.*&field=/v&key=hot"), 40);
+    assert.equal(await countOf(gateway, "/events/buckets?match=m.*&field=/v&key=hot"), 80);
 
     const cost = (await reads()) - before;
-    assert.ok(cost <= 30, `${cost} reads for 20,000 entries`);
+    assert.ok(cost <= 30, `${cost} reads for 40,000 entries`);
   });
 
   test("a read whose step follows from the limit of buckets is cached too", async (t) => {

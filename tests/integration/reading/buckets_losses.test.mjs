@@ -13,12 +13,12 @@ describe("buckets", () => {
   const writer = sharedGateway();
 
   for (const kind of ["stream", "pattern"]) {
-    for (const [loss, path] of Object.entries({ trim: "/events?through=199", deletion: "" })) {
+    for (const [loss, path] of Object.entries({ trim: "/events?through=599", deletion: "" })) {
       test(`a ${loss} during the read of a ${kind} is reported`, async (t) => {
         const name = `${loss}-${kind}`;
-        // The events fill several pages. The marker is in the middle, so that the read is held only after it has opened the stream.
-        const events = Array.from({ length: 200 }, (_, n) => ({ [n === 100 ? "marker" : "text"]: "x".repeat(40_000) }));
-        await publishBatch(writer, name, events);
+        // The events fill several slices. The marker is not in the first, so that the read is held only after it has opened the stream.
+        const events = Array.from({ length: 600 }, (_, n) => ({ [n === 100 ? "marker" : "text"]: "x".repeat(40_000) }));
+        for (const first of [0, 200, 400]) await publishBatch(writer, name, events.slice(first, first + 200));
         const { gateway, untilHeld, release } = await startHoldingGateway(t, writer.store, '"marker"');
         const reading = call(gateway, "GET", kind === "stream" ? at(name, "/buckets") : `/events/buckets?match=${name}*`);
         await untilHeld();
