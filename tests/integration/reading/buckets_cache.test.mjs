@@ -135,12 +135,12 @@ describe("the summaries of buckets", () => {
     const gateway = await startGateway(t);
     const streams = streamNames("m", 500);
     const eventOf = (stream, round) =>
-      stream === "m.7" ? { key: "hot", payload: { v: 1, pad: round === 0 ? pad.repeat(60) : "" } } : { key: "other", payload: 1 };
+      stream === "m.7" && round === 0 ? { key: "hot", payload: { v: 1, pad: pad.repeat(60) } } : { key: "other", payload: 1 };
     await publishRounds(gateway, streams, 80, eventOf);
     const reads = () => metric(gateway, "streamld_store_reads_total");
     const before = await reads();
 
-    assert.equal(await countOf(gateway, "/events/buckets?match=m.*&field=/v&key=hot"), 80);
+    assert.equal(await countOf(gateway, "/events/buckets?match=m.*&field=/v&key=hot"), 1);
 
     const cost = (await reads()) - before;
     assert.ok(cost <= 30, `${cost} reads for 40,000 entries`);
