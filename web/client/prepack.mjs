@@ -13,7 +13,8 @@ run(process.execPath, compiler, "--build", "--force", "client");
 const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
 await buildForRequire();
-copyFileSync(`${web}../CHANGELOG.md`, `${web}client/dist/CHANGELOG.md`);
+const changelog = "CHANGELOG.md";
+copyFileSync(`${web}../${changelog}`, `${web}client/dist/${changelog}`);
 const entryPoints = ["index", "store", "collection", "react"];
 for (const name of [
   ...entryPoints,
