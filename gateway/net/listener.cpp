@@ -89,10 +89,14 @@ listener::listener(
     listen_on(at);
 }
 
-void listener::limit_initial_window() noexcept {
-    constexpr int buffer_lock = 72; // SO_BUF_LOCK, which older headers lack.
+void listener::limit_initial_window(std::size_t memory_budget_bytes) noexcept {
+    constexpr std::size_t kibibyte = 1024;
+    const std::size_t buffer_bytes = std::max(32 * kibibyte, memory_budget_bytes / kibibyte);
+    if (buffer_bytes >= 128 * kibibyte) return; // That is the kernel's default.
+    constexpr int buffer_lock = 72;             // SO_BUF_LOCK, which older headers lack.
     const int unlocked = 0;
-    const int bytes = 16 * 1024; // The kernel doubles it, and stops tuning a buffer that was set.
+    // The kernel doubles the value, and stops tuning a buffer that was set.
+    const auto bytes = static_cast<int>(buffer_bytes / 2);
     const int socket = acceptor_.native_handle();
     if (::setsockopt(socket, SOL_SOCKET, buffer_lock, &unlocked, sizeof unlocked) != 0) return;
     ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);

@@ -42,10 +42,11 @@ public:
         probes& counters
     );
 
-    /// Makes new connections start with a receive buffer of 32 KiB, which the kernel enlarges only
+    /// Makes new connections start with a small receive buffer, which the kernel enlarges only
     /// while the gateway reads. A crowd of uploads could otherwise fill a memory limit with socket
-    /// buffers before the gateway has seen it. Before Linux 5.14, this does nothing.
-    void limit_initial_window() noexcept;
+    /// buffers before the gateway has seen it. A small buffer costs an upload more round trips, so
+    /// its size follows the budget. With a large budget, or before Linux 5.14, this does nothing.
+    void limit_initial_window(std::size_t memory_budget_bytes) noexcept;
 
     using handler = std::function<void(boost::asio::ip::tcp::socket)>;
 

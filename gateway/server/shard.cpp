@@ -70,7 +70,7 @@ void shard::start() {
 }
 
 void shard::accept_from(net::listener& door, const net::connection_context& context) {
-    if (context.memory != nullptr) door.limit_initial_window();
+    if (context.memory != nullptr) door.limit_initial_window(context.memory->capacity);
     net::listener::handler handler = [this, &context](boost::asio::ip::tcp::socket socket) {
         services_.sessions.spawn(
             "session", api::run_session(std::move(socket), services_, context)

@@ -1,16 +1,18 @@
 // engines: sqlite
 // builds: release
 // load: light
+// tools: iproute
 //
 // Who is served while a crowd fills the memory budget, and what happens when the limit changes.
 
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { becomesIdle, heldBytes, inContainer, mebibyte, startWithLimit } from "../../support/container.mjs";
 import { sendCrowd } from "../../support/crowd_clients.mjs";
 import { at, call, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
+import { run } from "../../support/process.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { untilStalled } from "../../support/stalled_sockets.mjs";
 import { listedProblem, problemsOf } from "../../support/status.mjs";
@@ -153,6 +155,19 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     await becomes(244);
     setLimits(gateway, "max");
     await becomes(0);
+  });
+
+  test("the first receive buffer of a connection is small only under a low limit", async (t) => {
+    async function bufferUnder(bytes) {
+      const gateway = await startWithLimit(t, bytes);
+      const { stdout } = await run("ss", ["--tcp", "--listening", "--memory", `sport = :${gateway.port}`]);
+      return Number(/,rb(\d+)/.exec(stdout)[1]);
+    }
+    const systemDefault = Number(readFileSync("/proc/sys/net/ipv4/tcp_rmem", "utf8").split(/\s+/)[1]);
+
+    assert.equal(await bufferUnder(limit), 32 * 1024);
+    assert.equal(await bufferUnder(3 * limit), 116 * 1024);
+    assert.equal(await bufferUnder(4 * limit), systemDefault);
   });
 
   test("a gateway that started without a limit asks for a restart when it gets one", async (t) => {
