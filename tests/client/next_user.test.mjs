@@ -290,6 +290,32 @@ describe("a write", { concurrency: true }, () => {
     });
 });
 
+describe("while the token function fails", () => {
+  it("writes ask it only every two seconds, even if each earlier write was aborted", async (t) => {
+    let now = Date.now();
+    t.mock.method(Date, "now", () => now);
+    const retry = { minimum: 1e9, maximum: 1e9 };
+    const { client, session } = await logIn(t, () => Promise.reject(new Error("offline")), { retry, transport: "websocket" });
+    async function writeAndAbort() {
+      const controller = new AbortController();
+      const write = client.publish("first", 0, { signal: controller.signal });
+      await until(() => client.status.state === "waiting", "the failure");
+      await nextTask();
+      controller.abort();
+      await assert.rejects(write, { name: "AbortError" });
+    }
+    await writeAndAbort();
+    const { calls } = session;
+
+    for (let count = 0; count < 20; count += 1) await writeAndAbort();
+    assert.equal(session.calls, calls);
+
+    now += 2000;
+    await writeAndAbort();
+    await until(() => session.calls === calls + 1, "another attempt");
+  });
+});
+
 describe("after a change of user", { concurrency: true }, () => {
   it("a list does not share a request that has the previous token", async (t) => {
     const [[north, orders], [south]] = [await addOrganization("north"), await addOrganization("south")];

@@ -5,6 +5,8 @@ import type { ClientOptions } from "./types.js";
 const renewalMargin = 30_000;
 /** After this time, the client can call the token function again. */
 const tokenTimeout = 30_000;
+/** After a write has failed to get a token, later writes leave the attempts to the connection for this time. */
+const askingPause = 2000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
 /** `authorize` also receives this many recent names, so that a page which alternates between them keeps its token. */
@@ -54,6 +56,7 @@ export class Credentials {
   #renewal: Author = { call: 0 };
   /** The authors that wait for a call which their own write needs. */
   readonly #asking = new Set<Author>();
+  #asksAfter = 0;
   /** The names of the last call of `authorize`. Those that were still in use come last. */
   #recent: readonly string[] = [];
 
@@ -109,11 +112,16 @@ export class Credentials {
     const suffices = (token?: Pick<Token, "names">) =>
       !needsNewToken && token && covers(token, names);
     const isRunning = suffices(this.#running);
-    if (!this.canRenew || suffices(this.token) || !(mayAsk || isRunning || this.#next))
+    const asks = mayAsk && Date.now() >= this.#asksAfter;
+    if (!this.canRenew || suffices(this.token) || !(asks || isRunning || this.#next))
       return { call: this.#finishedCalls };
     const call = this.calls + (isRunning ? 0 : 1);
     const finish = () => this.#asking.delete(author);
-    const author: Author = { call, identified: this.newerThan(call - 1).then(finish, finish) };
+    const fail = () => {
+      this.#asksAfter = Date.now() + askingPause;
+      finish();
+    };
+    const author: Author = { call, identified: this.newerThan(call - 1).then(finish, fail) };
     this.#asking.add(author);
     return author;
   }
@@ -148,6 +156,7 @@ export class Credentials {
         const fetched = { text, call, names };
         this.#history = history;
         this.token = fetched;
+        this.#asksAfter = 0;
         this.#host.onToken(fetched, change);
         return fetched;
       },
