@@ -24,17 +24,18 @@ test("with several hosts, a gateway tries the last known primary first, and repo
   const hosts = [first.port, second.port, closedPort].map((number) => `127.0.0.1:${number}`);
   const gateway = await startGateway(t, { store: database.url.replace(host, hosts.join(",")) });
   t.after(() => database.drop());
-  const recovery = async (proxy) => {
-    proxy.cut();
-    await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "1" })).status === 201, "a publish");
-  };
+  const recovery = () => until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "1" })).status === 201, "a publish");
 
   target.port = closedPort;
-  await recovery(first);
+  first.cut();
+  await recovery();
   target.port = port;
-  const acceptedBefore = second.accepted;
-  await recovery(second);
-  assert.ok(second.accepted > acceptedBefore, "the gateway returned to the former primary");
+  // This spares a login in progress, which would rightly go on to the other hosts.
+  const endSessions = `SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
+    WHERE datname = current_database() AND pid <> pg_backend_pid() AND query <> ''`;
+  await withSql(database.url, (session) => session.run(endSessions));
+  await recovery();
+  assert.equal(first.open, 0, "the gateway returned to the former primary");
 
   await database.drop();
   await until(async () => /does not exist/.test((await call(gateway, "GET", at("s"))).text), "the primary's error");
