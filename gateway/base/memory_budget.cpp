@@ -55,7 +55,7 @@ bool memory_budget::has_long_wait() const {
 
 void memory_budget::set_free_bytes(std::int64_t bytes) {
     const std::lock_guard lock(mutex_);
-    total_max_ = static_cast<std::int64_t>(total()) + bytes;
+    total_max_ = static_cast<std::int64_t>(total() - expected_bytes_) + bytes;
 }
 
 std::size_t memory_budget::total() const noexcept {
@@ -148,6 +148,13 @@ boost::asio::awaitable<bool> memory_charge::hold(memory_demand demand, wait_limi
     co_return true;
 }
 
+void memory_charge::expect(std::size_t bytes) noexcept {
+    if (budget_ == nullptr) return;
+    const std::lock_guard lock(budget_->mutex_);
+    budget_->expected_bytes_ -= std::exchange(expected_bytes_, std::min(bytes, bytes_));
+    budget_->expected_bytes_ += expected_bytes_;
+}
+
 void memory_charge::set(memory_use use, std::size_t bytes) noexcept {
     if (budget_ == nullptr || bytes + bytes_ == 0) return;
     const std::lock_guard lock(budget_->mutex_);
@@ -168,6 +175,7 @@ void memory_charge::set_locked(memory_use use, std::size_t bytes) noexcept {
     // Paused input is not part of the total, so it reduces what the last measurement allowed.
     if (use_ == memory_use::paused) budget_->total_max_ += static_cast<std::int64_t>(bytes_);
     if (use == memory_use::paused) budget_->total_max_ -= static_cast<std::int64_t>(bytes);
+    budget_->expected_bytes_ -= std::exchange(expected_bytes_, 0);
     before.used -= bytes_;
     budget_->accounts_[account_of(use)].used += bytes;
     if (bytes_ > 0 && (has_ended || bytes < bytes_)) budget_->wake_waiters();

@@ -82,6 +82,7 @@ private:
     mutable std::mutex mutex_;
     std::array<account, 7> accounts_;
     std::size_t small_holder_bytes_ = 0;
+    std::size_t expected_bytes_ = 0; // Granted, but not yet allocated.
     std::uint64_t overdrafts_ = 0;
     std::int64_t total_max_ = std::numeric_limits<std::int64_t>::max();
 };
@@ -97,6 +98,7 @@ public:
     /// `other` becomes empty, and keeps its budget.
     memory_charge(memory_charge&& other) noexcept
         : budget_(other.budget_), bytes_(std::exchange(other.bytes_, 0)),
+          expected_bytes_(std::exchange(other.expected_bytes_, 0)),
           overdraft_(std::exchange(other.overdraft_, 0)), use_(other.use_) {}
 
     memory_charge& operator=(memory_charge&&) = delete;
@@ -126,6 +128,10 @@ public:
     /// during a pause. The request must then end.
     [[nodiscard]] bool cannot_pause() const noexcept { return cannot_pause_; }
 
+    /// Declares that `bytes` of the charge do not exist yet, until it next changes. A measurement
+    /// cannot see them, so it would otherwise offer the same room again.
+    void expect(std::size_t bytes) noexcept;
+
     /// These count bytes that already exist, even if there is no room.
     void set(memory_use use, std::size_t bytes) noexcept;
 
@@ -144,6 +150,7 @@ private:
 
     memory_budget* budget_;
     std::size_t bytes_ = 0;
+    std::size_t expected_bytes_ = 0;
     std::uint64_t overdraft_ = 0;
     memory_use use_ = memory_use::small_request;
     bool cannot_pause_ = false;

@@ -75,8 +75,11 @@ boost::asio::awaitable<void> reader_memory::wait(std::function<bool()> is_stoppe
     const auto gives_up = [&](duration waited) { return waited >= patience || is_stopped(); };
     const memory_use use = page_ != nullptr ? use_of_page(refused_bytes_) : memory_use::response;
     const memory_demand demand{use, refused_bytes_};
+    const std::size_t existing = std::min(charge.bytes(), refused_bytes_);
     const bool has_room = co_await charge.hold(demand, gives_up);
-    if (has_room) forget_refusal();
+    if (!has_room) co_return;
+    charge.expect(demand.bytes - existing);
+    forget_refusal();
 }
 
 } // namespace streamld

@@ -91,6 +91,21 @@ BOOST_AUTO_TEST_CASE(the_measured_memory_limits_everything_except_small_requests
     BOOST_TEST(third.try_hold({memory_use::small_request, 1000}));
 }
 
+BOOST_AUTO_TEST_CASE(a_measurement_does_not_offer_the_room_of_expected_bytes_again) {
+    BOOST_TEST(first.try_hold(page(3)));
+    first.expect(2 * mebibyte);
+    budget.set_free_bytes(3 * mebibyte);
+    BOOST_TEST(!second.try_hold(page(2)));
+    BOOST_TEST(second.try_hold(page(1)));
+    second.release();
+
+    memory_charge arrived(std::move(first));
+    BOOST_TEST(arrived.try_hold(page(3)));
+    budget.set_free_bytes(3 * mebibyte);
+    BOOST_TEST(!second.try_hold(page(4)));
+    BOOST_TEST(second.try_hold(page(3)));
+}
+
 BOOST_AUTO_TEST_CASE(a_wait_ends_when_it_gives_up_or_another_thread_makes_room) {
     BOOST_TEST(first.try_hold(page(16)));
     BOOST_TEST(!loop.await(second.hold(page(1), [](auto) { return true; })));
