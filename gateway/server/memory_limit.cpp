@@ -39,8 +39,15 @@ std::optional<memory_usage> measure_memory(const control_groups& groups) {
     if (usage.process == 0) return std::nullopt;
     for (const std::filesystem::path& group : groups.folders_of("memory")) {
         std::ifstream lines(group / "memory.stat");
-        for (std::string name; lines >> name;)
-            if (name == "sock" && lines >> usage.sockets) return usage;
+        bool has_sockets = false;
+        std::int64_t bytes = 0;
+        for (std::string name; lines >> name >> bytes;) {
+            if (name == "slab_unreclaimable") usage.process += bytes;
+            if (name != "sock") continue;
+            usage.sockets = bytes;
+            has_sockets = true;
+        }
+        if (has_sockets) break;
     }
     return usage;
 }

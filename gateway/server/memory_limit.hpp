@@ -19,7 +19,7 @@ inline constexpr std::int64_t no_memory_limit = std::int64_t{1} << 50U;
 /// In bytes. The file cache does not count, because the kernel can drop it.
 struct memory_usage {
     std::int64_t limit = 0;
-    std::int64_t process = 0;
+    std::int64_t process = 0; // With the kernel's structures for it, about 3 KiB for each socket.
     std::int64_t sockets = 0; // Only cgroup v2 charges their buffers to the limit.
 };
 

@@ -59,6 +59,23 @@ BOOST_AUTO_TEST_CASE(socket_buffers_count_but_the_file_cache_does_not) {
     BOOST_TEST((budget->capacity > 100 * percent && !gate.is_short_of_memory()));
 }
 
+BOOST_AUTO_TEST_CASE(kernel_memory_counts_unless_it_can_be_reclaimed) {
+    constexpr std::int64_t tebibyte = std::int64_t{1} << 40U;
+    const streamld::tests::temp_dir folder;
+    const streamld::app::control_groups groups{folder.file("cgroup"), folder.file("fs")};
+    std::filesystem::create_directories(groups.root / "service");
+    std::ofstream{groups.list} << "0::/service\n";
+    for (const char* const group : {".", "service"})
+        std::ofstream{groups.root / group / "memory.stat"}
+            << "sock 7\nslab_reclaimable " << 5 * tebibyte << "\nslab_unreclaimable " << tebibyte;
+
+    const auto usage =
+        streamld::app::measure_memory(groups).value_or(streamld::app::memory_usage{});
+
+    BOOST_TEST(usage.process / tebibyte == 1);
+    BOOST_TEST(usage.sockets == 7);
+}
+
 // Sanitizers have allocators of their own.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
