@@ -83,7 +83,7 @@ MUTATIONS = [
     Mutation("batch-shrinks-forever", "subscription.cpp",
              "if (batch_.shrink()) co_return", "if (batch_.shrink(), true) co_return"),
     Mutation("refusal-outlasts-wait", "reader_memory.cpp",
-             "if (has_room) forget_refusal();", ""),
+             "forget_refusal();", ""),
     Mutation("buffer-loses-batch", "stream/stream_subscription.cpp",
              "send_page(*batch);", "skip_to(batch->scanned);"),
     Mutation("buffer-loses-items", "pattern/pattern_subscription.cpp",
