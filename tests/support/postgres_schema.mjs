@@ -18,10 +18,11 @@ export async function openStore(t) {
 
 /** Returns how many rows and index entries of the matching relations `work` reads. The counter "fetched" omits dead ones. */
 export async function rowsRead(db, pattern, work, counter = "returned") {
+  const operator = pattern instanceof RegExp ? "~" : "LIKE";
   const count = () =>
     db.value(
-      `SELECT sum(pg_stat_get_xact_tuples_${counter}(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE $1`,
-      [pattern],
+      `SELECT sum(pg_stat_get_xact_tuples_${counter}(oid))::int FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname ${operator} $1`,
+      [pattern.source ?? pattern],
     );
   await db.run("BEGIN");
   const before = await count();

@@ -198,7 +198,8 @@ test("a small trim reads few rows of long streams, with stale and with current s
     await db.run(statement);
     for (const keepsLatest of [true, false]) {
       through += 6;
-      const read = await rowsRead(db, "%", () => trimAndSweep(ids, through, keepsLatest));
+      // That index keeps its dead entries while a transaction of another test is open.
+      const read = await rowsRead(db, /^(?!journal_queue_written$)/, () => trimAndSweep(ids, through, keepsLatest));
       assert.ok(read < 90 * ids.length, `${read} rows after ${statement}, keepsLatest: ${keepsLatest}`);
     }
     assert.equal(await db.value("SELECT min(sequence)::int FROM streamld.event WHERE stream_id = ANY ($1)", [ids]), through + 1);
