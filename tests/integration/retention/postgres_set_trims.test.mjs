@@ -198,7 +198,7 @@ test("a small trim reads few rows of long streams, with stale and with current s
     await db.run(statement);
     for (const keepsLatest of [true, false]) {
       through += 6;
-      // That index keeps its dead entries while a transaction of another test is open.
+      // Exclude the index of the queue, which keeps dead entries while another test has an open transaction.
       const read = await rowsRead(db, /^(?!journal_queue_written$)/, () => trimAndSweep(ids, through, keepsLatest));
       assert.ok(read < 90 * ids.length, `${read} rows after ${statement}, keepsLatest: ${keepsLatest}`);
     }

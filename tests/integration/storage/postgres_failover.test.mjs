@@ -30,7 +30,7 @@ test("with several hosts, a gateway tries the last known primary first, and repo
   first.cut();
   await recovery();
   target.port = port;
-  // This spares a login in progress, which would rightly go on to the other hosts.
+  // Skip sessions that are still logging in, because a failed login makes the gateway try the other hosts.
   const endSessions = `SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
     WHERE datname = current_database() AND pid <> pg_backend_pid() AND query <> ''`;
   await withSql(database.url, (session) => session.run(endSessions));
