@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(streamld VERSION 0.4.0 LANGUAGES CXX DESCRIPTION "Durable event gateway")
+project(streamld VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "Durable event gateway")
 
 # A project that takes this one into its own build (FetchContent, add_subdirectory) gets the store alone.
 option(STREAMLD_PROGRAM "Build the gateway, not only the store" ${PROJECT_IS_TOP_LEVEL})

@@ -44,7 +44,7 @@ spec:
       containers:
         - name: gateway
           # Replace this with the name of the image in your registry.
-          image: registry.example/streamld:0.4.0
+          image: registry.example/streamld:0.5.0
           args:
             - serve
             - --listen=0.0.0.0:8080
