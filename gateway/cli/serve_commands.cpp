@@ -146,7 +146,7 @@ int run_check(const invocation& call) {
         store::require_openable(settings.value.store_url);
         if (!store::needs_migration(settings.value.store_url)) return exit_done;
         std::cerr << "streamld: the store has an older storage format. Make a backup, then run "
-                     "`streamld migrate STORE`; see docs/operations/upgrade-early.md\n";
+                     "`streamld migrate STORE`; see docs/operations/upgrade.md\n";
         return settings.value.store.may_migrate ? exit_done : exit_failed;
     } catch (const store::error& fault) {
         std::cerr << "streamld: the store cannot be opened: " << fault.detail() << "\n";

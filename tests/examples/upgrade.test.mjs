@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: release
 //
-// The store commands of docs/operations/upgrade.md and docs/operations/upgrade-early.md.
+// The store commands of docs/operations/upgrade.md.
 // tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
@@ -22,7 +22,7 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
   const upgraded = await streamInfo(gateway, "orders");
 
   await gateway.stop();
-  await page.run();
+  await page.run({ until: "Migrate from format 1" });
   await gateway.start();
 
   const downgraded = await streamInfo(gateway, "orders");
@@ -32,10 +32,11 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
 
 test("the documented migration converts a store in format 1", async (t) => {
   const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
-  const page = await openManualPage(t, "docs/operations/upgrade-early.md", { replace });
+  const page = await openManualPage(t, "docs/operations/upgrade.md", { replace });
   await copyFile(samplePath("bb3e10a", "sqlite.db"), `${page.dir}/streamld.db`);
   assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
 
+  page.skip({ until: "Migrate from format 1" });
   await page.run();
 
   assert.match(await page.shell("streamld verify streamld.db"), /schema version 2/);

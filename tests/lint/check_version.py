@@ -8,7 +8,7 @@ from sources import ROOT, finish
 
 NUMBER = r"\d+(?:\.\d+)*"
 CLIENT = r'"name": "@streamld/client",\s+"version": "'
-UPGRADE_PAGE = "docs/operations/upgrade.md"
+CHANGELOG = "CHANGELOG.md"
 # For each file, the text that precedes a copy.
 COPIES = {
     "package.json": CLIENT,
@@ -35,8 +35,9 @@ def main() -> None:
             (ROOT / name).write_text(updated)
         elif updated != text:
             faults.append(f"{name}: the version is not {version}; run ./dev format")
-    if f"\n### Version {version}\n" not in (ROOT / UPGRADE_PAGE).read_text():
-        faults.append(f"{UPGRADE_PAGE}: add the section 'Version {version}'")
+    for heading in f"## {version}", f"### Upgrade to {version}":
+        if f"\n{heading}\n" not in (ROOT / CHANGELOG).read_text():
+            faults.append(f"{CHANGELOG}: add the section '{heading}'")
     finish("check_version", COPIES, faults)
 
 

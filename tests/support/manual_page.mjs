@@ -76,9 +76,12 @@ class ManualPage {
 
   /** Runs the blocks that have not run yet, and stops before those under the heading `until`. */
   async run({ until: heading } = {}) {
-    const end = heading ? this.#blocks.findIndex((block) => block.heading === heading) : this.#blocks.length;
-    assert.ok(end >= 0, `a block remains under the heading "${heading}"`);
-    for (const block of this.#blocks.splice(0, end)) await this.#runBlock(block);
+    for (const block of this.#takeBlocks(heading)) await this.#runBlock(block);
+  }
+
+  /** Discards the blocks before those under the heading `until`. */
+  skip({ until: heading }) {
+    this.#takeBlocks(heading);
   }
 
   /** Runs commands in the reader's shell and returns their output. */
@@ -114,6 +117,12 @@ class ManualPage {
   async close() {
     for (const name of this.#processes.keys()) await this.stop(name);
     await rm(this.dir, { recursive: true, force: true });
+  }
+
+  #takeBlocks(heading) {
+    const end = heading ? this.#blocks.findIndex((block) => block.heading === heading) : this.#blocks.length;
+    assert.ok(end >= 0, `a block remains under the heading "${heading}"`);
+    return this.#blocks.splice(0, end);
   }
 
   #script(commands) {

@@ -148,7 +148,7 @@ private:
             errc::foreign,
             path + " was not migrated, because that would break " + names +
                 ". Name the columns of streamld's views in its SQL, and use only documented ones; "
-                "see docs/operations/upgrade-early.md"
+                "see docs/operations/upgrade.md"
         );
     }
 
