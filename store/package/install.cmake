@@ -44,7 +44,7 @@ install(
 )
 
 set(version_file "${PROJECT_BINARY_DIR}/generated/streamldConfigVersion.cmake")
-# A program that was written for one release works with every later one (docs/compatibility.md).
+# A program that follows the manual keeps working with later releases (docs/compatibility.md).
 write_basic_package_version_file("${version_file}" COMPATIBILITY AnyNewerVersion)
 install(
   FILES "${PROJECT_SOURCE_DIR}/store/package/streamldConfig.cmake" "${version_file}"
