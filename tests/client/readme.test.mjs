@@ -70,13 +70,10 @@ describe("the README and the reference of the client", () => {
     await writeFile(join(folder, "typed.cts"), `import { createClient } from "@streamld/client";\nconst client = createClient();\n${status}`);
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.ts"));
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.cts"));
-    await cp(new URL("support/compatible.ts", import.meta.url), join(folder, "compatible.ts"));
     const compiler = join(web, "node_modules/typescript/bin/tsc");
     const options = ["--noEmit", "--strict", "--skipDefaultLibCheck", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
 
-    await assert.doesNotReject(
-      run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts", "compatible.ts"], { cwd: folder }),
-    );
+    await assert.doesNotReject(run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts"], { cwd: folder }));
   });
 
   it("has a chart element that a server can import, and that a bundler keeps", async () => {

@@ -7,9 +7,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const releases = ["3e99097", "3046d72", "98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1", "02769e62"];
-export const typedReleases = releases.slice(releases.indexOf("98071e8"));
 /** Those with sample stores. 02769e62 stores nothing that the samples of 59946ef1 lack. */
-export const format2Releases = typedReleases.filter((commit) => commit !== "02769e62");
+export const format2Releases = releases.slice(releases.indexOf("98071e8")).filter((commit) => commit !== "02769e62");
 export const previousRelease = releases.at(-1);
 
 const unpacked = mkdtempSync(join(tmpdir(), "streamld-samples-"));

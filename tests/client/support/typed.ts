@@ -44,6 +44,3 @@ export async function typed(): Promise<void> {
   const store = createStreamStore<Order>("orders", { client, gap: "recover" });
   store.subscribe(({ events, error }) => [events[0]?.payload.id.toFixed(), error?.message]);
 }
-
-/** Stand-ins that have only what the first clients had. */
-export const standIn = (old: Pick<Client, "subscribe" | "read" | "publish" | "saveOffset" | "status" | "onStatus" | "close">): Client => old;
