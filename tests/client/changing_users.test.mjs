@@ -12,12 +12,11 @@ import { sharedBrowser } from "../support/browser.mjs";
 import { CutProxy } from "../support/proxy.mjs";
 import { until, within } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
-import { bundleEarlierModules, bundleModules, earlierCommits, needsHistory } from "./support/earlier_clients.mjs";
+import { bundleBaselineModules, bundleModules, needsHistory } from "./support/earlier_clients.mjs";
 import { gatewayWithUsers, tabOf } from "./support/users.mjs";
 
 const modules = ["index", "store", "collection"];
-const scripts = { current: await bundleModules(modules) };
-for (const commit of earlierCommits) scripts[commit] = !needsHistory && (await bundleEarlierModules(modules, commit));
+const scripts = { current: await bundleModules(modules), "0.4.0": !needsHistory && (await bundleBaselineModules(modules)) };
 
 describe("with several users in a browser", () => {
   const open = sharedBrowser();
@@ -28,10 +27,10 @@ describe("with several users in a browser", () => {
     return { first, alice: await addUser("alice"), bob: await addUser("bob") };
   }
 
-  /** Starts an HTTP proxy. If `intercept` returns true, it has answered the request itself. */
-  async function startProxy(t, intercept) {
+  /** Starts an HTTP proxy. `modify` can change each request before it is forwarded. */
+  async function startProxy(t, modify) {
     const server = createServer((incoming, response) => {
-      if (intercept(incoming, response)) return;
+      modify(incoming);
       const { url, method, headers } = incoming;
       const upstream = request(gateway.base + url, { method, headers }, (answer) =>
         answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
@@ -59,7 +58,7 @@ describe("with several users in a browser", () => {
       const second = await first.openAnother();
       const test = (name, run) => t.test(name, async () => run(await addUser("alice"), await addUser("bob")));
 
-      for (const kind of release === "3e99097" ? ["shared"] : ["default", "shared"]) {
+      for (const kind of ["default", "shared"]) {
         await test(`uses the current cookie as a ${kind} client`, async (alice, bob) => {
           if (kind === "shared") for (const tab of [first, second]) await tab.connect();
           await first.logIn(alice);
@@ -263,21 +262,6 @@ describe("with several users in a browser", () => {
     await first.sees("alice,last");
 
     await alice.hasSubscriptions(2);
-  });
-
-  it("a client avoids the worker of an earlier gateway", { skip: needsHistory }, async (t) => {
-    const worker = await bundleEarlierModules(["worker"], "eeaf5099");
-    const site = await startProxy(
-      t,
-      ({ url }, response) => url.endsWith("/worker.js") && response.setHeader("Content-Type", "text/javascript").end(worker),
-    );
-    const { first, alice, bob } = await begin(t, { site });
-    await first.connect({ token: alice.token, transport: "sse" });
-    assert.equal(await first.follow(alice.inbox), "alice");
-
-    await first.connect({ token: bob.token, transport: "sse" });
-
-    await assertActsAs(first, bob, alice);
   });
 
   it("closing the default client makes lists and tables forget the previous user", async (t) => {

@@ -12,13 +12,13 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { program, startGateway } from "../support/gateway.mjs";
-import { previousRelease } from "../support/releases.mjs";
+import { baseline } from "../support/releases.mjs";
 import { runOk } from "../support/run.mjs";
 import { needsRight } from "../support/tools.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-describe("from a git URL,", { skip: needsRight("git", "-C", root, "cat-file", "-e", previousRelease) }, () => {
+describe("from a git URL,", { skip: needsRight("git", "-C", root, "cat-file", "-e", baseline) }, () => {
   let folder;
   let version;
   const shell = async (script) => (await runOk("env", "-C", folder, "bash", "-ec", script)).trim();
@@ -52,11 +52,11 @@ describe("from a git URL,", { skip: needsRight("git", "-C", root, "cat-file", "-
     await shell(`'${root}/web/node_modules/.bin/tsc' --noEmit --strict --skipDefaultLibCheck --module nodenext --target es2022 typed.*ts`);
   });
 
-  test("pip upgrades the previous release to the gateway's version", async () => {
+  test("pip upgrades version 0.4.0 to the gateway's version", async () => {
     const pip = "env/bin/python -m pip";
     const upgrade = `${pip} install --upgrade --no-index --no-deps --no-build-isolation`;
     await shell(`/usr/bin/python3 -m venv --without-pip --system-site-packages env
-      git -C '${root}' archive --prefix=previous/ ${previousRelease}:web/python | tar --extract; ${upgrade} ./previous`);
+      git -C '${root}' archive --prefix=previous/ ${baseline}:web/python | tar --extract; ${upgrade} ./previous`);
 
     const said = await shell(`${upgrade} "git+file://$PWD/repository#subdirectory=web/python"`);
 

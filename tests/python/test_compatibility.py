@@ -1,8 +1,7 @@
-"""Compares the package's API with that of earlier commits. Run this file as a program to print the current API."""
+"""Compares the package's API with that of version 0.4.0. Run this file as a program to print the current API."""
 
 import inspect
-import subprocess
-import tempfile
+import tarfile
 import unittest
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -10,6 +9,9 @@ from pathlib import Path
 import streamld
 
 PROTOCOLS = {f"__{prefix}{name}__" for prefix in ("", "a") for name in ("enter", "exit", "iter", "next")}
+BASELINE = Path(__file__).parent.with_name("fixtures") / "91b19cb0.tar.gz"
+# The lines of the baseline that have changed on purpose. If the manual shows one, add an upgrade step to CHANGELOG.md.
+INTENDED_CHANGES: set[str] = set()
 
 
 def describe_call(name: str, function: Callable[..., object], skipped: int = 0) -> Iterator[str]:
@@ -47,16 +49,13 @@ def describe_api() -> Iterator[str]:
 
 
 class Compatibility(unittest.TestCase):
-    def test_the_api_includes_that_of_every_earlier_commit(self) -> None:
-        current = set(describe_api())
-        recorded = set()
-        for archive in Path(__file__).parent.with_name("fixtures").glob("*.tar.gz"):
-            with tempfile.TemporaryDirectory() as unpacked:
-                subprocess.run(["tar", "-xzf", archive, "-C", unpacked], check=True)
-                for listing in Path(unpacked).glob("python-api.txt"):
-                    recorded.update(listing.read_text().splitlines())
+    def test_the_api_includes_that_of_the_baseline(self) -> None:
+        with tarfile.open(BASELINE) as archive:
+            listing = archive.extractfile("./python-api.txt")
+            assert listing
+            recorded = set(listing.read().decode().splitlines())
         self.assertTrue(recorded)
-        self.assertEqual(recorded - current, set())
+        self.assertEqual(recorded - set(describe_api()), INTENDED_CHANGES)
 
 
 if __name__ == "__main__":

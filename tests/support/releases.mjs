@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export const releases = ["3e99097", "3046d72", "98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1", "02769e62"];
-/** Those with sample stores. 02769e62 stores nothing that the samples of 59946ef1 lack. */
-export const format2Releases = releases.slice(releases.indexOf("98071e8")).filter((commit) => commit !== "02769e62");
-export const previousRelease = releases.at(-1);
+/** The commits with sample stores in format 2. The baseline stores nothing that the samples of 59946ef1 lack. */
+export const format2Releases = ["98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1"];
+/** Version 0.4.0, whose documented programs must keep working. tests/python/test_compatibility.py also names it. */
+export const baseline = "91b19cb0";
 
 const unpacked = mkdtempSync(join(tmpdir(), "streamld-samples-"));
 process.on("exit", () => rmSync(unpacked, { recursive: true }));

@@ -1,16 +1,17 @@
 // engines: sqlite
 // builds: broad release
 //
-// The OpenAPI description keeps the types of the previous release, so a program compiles with a regenerated client.
+// The OpenAPI description keeps the types of version 0.4.0, so a program compiles with a regenerated client.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { previousRelease, readSample } from "../../support/releases.mjs";
+import { baseline, readSample } from "../../support/releases.mjs";
 
 const current = JSON.parse(readFileSync(new URL("../../../gateway/api/site/documents/openapi.json", import.meta.url), "utf8"));
-const descriptionOf = (commit) => JSON.parse(readSample(commit, "openapi.json"));
 const combinators = ["oneOf", "anyOf", "allOf"];
+// The lines of listTypes() that have changed on purpose. Each needs an upgrade step in CHANGELOG.md.
+const intendedChanges = [];
 
 /** Lists the types as lines. A compatible addition only adds lines, and any other change alters an existing line. */
 function* listTypes(description) {
@@ -59,15 +60,22 @@ function lostTypes(before, after) {
   return [...listTypes(before)].filter((line) => !kept.has(line));
 }
 
-test("the parameters, bodies and responses of the previous release keep their types", () => {
-  assert.deepEqual(lostTypes(descriptionOf(previousRelease), current), []);
+test("the parameters, bodies and responses of version 0.4.0 keep their types", () => {
+  const before = JSON.parse(readSample(baseline, "openapi.json"));
+
+  assert.deepEqual(lostTypes(before, current), intendedChanges);
 });
 
 test("a response that became a oneOf and an enum that became an anyOf are detected", () => {
-  const [first, second, third] = ["22965a4e", "cd9e696c", "59946ef1"].map(descriptionOf);
+  const changed = structuredClone(current);
+  const page = changed.paths["/events"].get.responses[200].content["application/ld+json"];
+  page.schema = { oneOf: [page.schema, { type: "array" }] };
+  changed.components.parameters.SuccessStatus.schema = { type: "integer", anyOf: [{ enum: [200] }, { minimum: 201 }] };
 
-  assert.ok(lostTypes(first, second).includes("GET /events 200 application/json is #/components/schemas/PatternPage object"));
-  assert.ok(lostTypes(second, third).includes("POST /streams/{stream}/events query each is string enum"));
+  const lost = lostTypes(current, changed);
+
+  assert.ok(lost.includes("GET /events 200 application/ld+json is #/components/schemas/PatternPage object"));
+  assert.ok(lost.includes("POST /streams/{stream}/events query status is integer enum"));
 });
 
 test("an addition is allowed unless a request must include it", () => {
