@@ -12,6 +12,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -43,6 +44,26 @@ struct new_event {
         : payload(std::move(bytes)), key(std::move(event_key)), is_snapshot(snapshot) {}
 };
 
+/// The place of a publish among those that a client has sent to one stream without waiting. If the
+/// store cannot serve one of them, the later ones fail with errc::busy, so that the client can
+/// repeat them in order. The default belongs to no pipeline.
+struct pipeline_place {
+    // Shared by the pipeline's publishes. The lowest number that has failed, or UINT64_MAX.
+    std::shared_ptr<std::atomic<std::uint64_t>> first_failure;
+    std::uint64_t number = 0;
+
+    [[nodiscard]] bool follows_failure() const noexcept {
+        return first_failure && *first_failure < number;
+    }
+
+    void mark_failed() const noexcept {
+        if (!first_failure) return;
+        std::uint64_t known = *first_failure;
+        while (number < known && !first_failure->compare_exchange_weak(known, number)) {
+        }
+    }
+};
+
 /// One publish: events of one stream, all or nothing, with consecutive offsets.
 struct append_request {
     std::string stream;
@@ -62,6 +83,7 @@ struct append_request {
     std::chrono::milliseconds ttl{0};
     std::int64_t lease_owner = 0;   // Lets engine::renew_leases() change that time.
     bool may_commit_inline = false; // Has no effect.
+    pipeline_place pipeline;
 
     append_request() = default;
 
@@ -450,9 +472,14 @@ public:
     trim(trim_request request, deadline_t deadline) = 0;
 
     /// Monotone: a lower offset changes nothing. errc::unknown_stream, or invalid_cursor beyond the
-    /// head.
-    virtual boost::asio::awaitable<save_outcome>
-    save_offset(std::string stream, std::string consumer, offset_t offset, deadline_t deadline) = 0;
+    /// head. With an `epoch`, errc::precondition unless the stream exists and has that epoch.
+    virtual boost::asio::awaitable<save_outcome> save_offset(
+        std::string stream,
+        std::string consumer,
+        offset_t offset,
+        deadline_t deadline,
+        std::string epoch = {}
+    ) = 0;
     virtual boost::asio::awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) = 0;
     virtual boost::asio::awaitable<std::vector<consumer_offset>>

@@ -10,7 +10,7 @@ error another_head(offset_t head) {
     return error(errc::precondition, "the stream's head is not the expected one", head);
 }
 
-error another_epoch(offset_t head) {
+error another_epoch(std::optional<offset_t> head) {
     return error(errc::precondition, "the stream's epoch is not the expected one", head);
 }
 
@@ -38,6 +38,10 @@ error no_numbers_left() {
 
 error too_many_waiting() {
     return error(errc::busy, "too many publishes are waiting");
+}
+
+error earlier_publish_failed() {
+    return error(errc::busy, "an earlier publish to this stream has failed");
 }
 
 error too_late() {

@@ -4,6 +4,7 @@
 #include "store/errors.hpp"
 #include "store/event.hpp"
 
+#include <optional>
 #include <string>
 
 namespace streamld::store {
@@ -14,7 +15,7 @@ namespace streamld::store {
 [[nodiscard]] error another_head(offset_t head);
 
 /// The stream is not the one that the request expects: it was made or deleted since.
-[[nodiscard]] error another_epoch(offset_t head);
+[[nodiscard]] error another_epoch(std::optional<offset_t> head);
 
 /// An offset to save lies beyond the head.
 [[nodiscard]] error beyond_head(offset_t head);
@@ -25,6 +26,9 @@ namespace streamld::store {
 [[nodiscard]] error idempotency_conflict();
 [[nodiscard]] error no_numbers_left();
 [[nodiscard]] error too_many_waiting();
+
+/// See pipeline_place.
+[[nodiscard]] error earlier_publish_failed();
 
 /// The deadline passed before the write's turn came.
 [[nodiscard]] error too_late();

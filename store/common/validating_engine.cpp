@@ -72,12 +72,18 @@ public:
     }
 
     awaitable<save_outcome> save_offset(
-        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+        std::string stream,
+        std::string consumer,
+        offset_t offset,
+        deadline_t deadline,
+        std::string epoch
     ) override {
         require_stream_name(stream);
         require_consumer_name(consumer);
         require_offset(offset);
-        return inner_->save_offset(std::move(stream), std::move(consumer), offset, deadline);
+        return inner_->save_offset(
+            std::move(stream), std::move(consumer), offset, deadline, std::move(epoch)
+        );
     }
 
     awaitable<offset_t>

@@ -41,10 +41,23 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
 }
 
 awaitable<save_outcome> save_offset(
-    connection& db, std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+    connection& db,
+    std::string stream,
+    std::string consumer,
+    offset_t offset,
+    std::string epoch,
+    deadline_t deadline
 ) {
-    const result rows =
-        co_await write_durably(db, save_offset_query(stream, consumer, offset), deadline);
+    // The lateral join calls the function only if the stream has that epoch.
+    constexpr const char* in_epoch = R"(
+        SELECT c.status, c.saved, c.advanced, c.head
+        FROM streamld.stream_identity AS s
+        CROSS JOIN LATERAL streamld.save_consumer(s.name, $2, $3) AS c
+        WHERE s.name = $1 AND s.epoch = $4)";
+    query save = epoch.empty() ? save_offset_query(stream, consumer, offset)
+                               : query(in_epoch, stream, consumer, offset, epoch);
+    const result rows = co_await write_durably(db, std::move(save), deadline);
+    if (rows.rows() == 0) throw another_epoch(std::nullopt);
     co_return save_outcome_of(rows);
 }
 

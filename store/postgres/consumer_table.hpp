@@ -19,7 +19,12 @@ boost::asio::awaitable<offset_t>
 read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline);
 
 boost::asio::awaitable<save_outcome> save_offset(
-    connection& db, std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+    connection& db,
+    std::string stream,
+    std::string consumer,
+    offset_t offset,
+    std::string epoch,
+    deadline_t deadline
 );
 
 boost::asio::awaitable<nothing>

@@ -226,10 +226,14 @@ public:
     }
 
     awaitable<save_outcome> save_offset(
-        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+        std::string stream,
+        std::string consumer,
+        offset_t offset,
+        deadline_t deadline,
+        std::string epoch
     ) override {
         return lane_.run_write<&postgres::save_offset>(
-            deadline, std::move(stream), std::move(consumer), offset
+            deadline, std::move(stream), std::move(consumer), offset, std::move(epoch)
         );
     }
 

@@ -191,10 +191,14 @@ public:
     }
 
     awaitable<save_outcome> save_offset(
-        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+        std::string stream,
+        std::string consumer,
+        offset_t offset,
+        deadline_t deadline,
+        std::string epoch
     ) override {
         return run_write<&sqlite::save_offset>(
-            deadline, std::move(stream), std::move(consumer), offset
+            deadline, std::move(stream), std::move(consumer), offset, std::move(epoch)
         );
     }
 

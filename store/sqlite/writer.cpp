@@ -56,6 +56,7 @@ writer::append(checked_append publish, deadline_t deadline) {
     const std::size_t bytes = bytes_of(publish.request);
     auto work = [&publish](write_transaction& tx) { return append_events(tx, publish); };
     pending_write_of<decltype(work)> write(work, deadline, events, bytes);
+    write.set_pipeline(publish.request.pipeline);
     const auto start = [&](completion<append_outcome> done) {
         write.set_waiter(std::move(done));
         queue_.push(write);

@@ -98,8 +98,10 @@ deadline_t append_queue::earliest_deadline() const noexcept {
 
 // Each waiter gets its own exception, so that no object is shared between their threads.
 void refuse(append_list& all, const classified_error& fault) {
-    for (const auto& one : all)
+    for (const auto& one : all) {
+        one->publish.request.pipeline.mark_failed();
         one->done.fail(std::make_exception_ptr(fault));
+    }
     all.clear();
 }
 

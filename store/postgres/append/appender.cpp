@@ -68,7 +68,10 @@ void appender::push(pending_ptr next) {
             must_wake = inbox_.size() >= awaited_ && !std::exchange(is_wake_posted_, true);
         }
     }
-    if (refusal) next->done.fail(std::make_exception_ptr(*refusal));
+    if (refusal) {
+        next->publish.request.pipeline.mark_failed();
+        next->done.fail(std::make_exception_ptr(*refusal));
+    }
     if (must_wake) loop_.post([this] { take_inbox(); });
 }
 

@@ -1,5 +1,6 @@
 #include "store/postgres/append/group_commit.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
@@ -31,6 +32,16 @@ bool may_be_of_one(const postgres_fault& fault) {
     });
 }
 
+void refuse_followers_of_failures(append_list& members) {
+    append_list followers;
+    for (auto& member : members)
+        if (member->publish.request.pipeline.follows_failure())
+            followers.push_back(std::move(member));
+    if (followers.empty()) return;
+    std::erase(members, nullptr);
+    refuse(followers, classify(earlier_publish_failed()));
+}
+
 } // namespace
 
 void refuse_late(append_list& members, deadline_t now, bool is_locked) {
@@ -47,6 +58,8 @@ void refuse_late(append_list& members, deadline_t now, bool is_locked) {
 
 boost::asio::awaitable<append_list>
 group_commit::run(connection& db, append_list members, std::chrono::milliseconds wait) {
+    refuse_followers_of_failures(members);
+    if (members.empty()) co_return members;
     std::vector<const checked_append*> group;
     for (const auto& member : members)
         group.push_back(&member->publish);

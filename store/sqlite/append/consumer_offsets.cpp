@@ -13,9 +13,15 @@ saved_offset(write_transaction& tx, const std::string& stream, const std::string
 }
 
 save_outcome save_offset(
-    write_transaction& tx, const std::string& stream, const std::string& consumer, offset_t offset
+    write_transaction& tx,
+    const std::string& stream,
+    const std::string& consumer,
+    offset_t offset,
+    const std::string& epoch
 ) {
+    if (!epoch.empty() && tx.streams().find(stream) == nullptr) throw another_epoch(std::nullopt);
     const cached_stream& found = tx.existing(stream);
+    if (!epoch.empty() && epoch != found.row.info.bounds.epoch) throw another_epoch(found.head());
     if (offset > found.head()) throw beyond_head(found.head());
     const offset_t saved = saved_offset(tx, stream, consumer);
     // Saving 0 also registers the consumer, so that a guarded trim waits for it.

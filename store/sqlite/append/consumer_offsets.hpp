@@ -8,7 +8,11 @@ namespace streamld::store::sqlite {
 offset_t
 saved_offset(write_transaction& tx, const std::string& stream, const std::string& consumer);
 save_outcome save_offset(
-    write_transaction& tx, const std::string& stream, const std::string& consumer, offset_t offset
+    write_transaction& tx,
+    const std::string& stream,
+    const std::string& consumer,
+    offset_t offset,
+    const std::string& epoch
 );
 void forget_consumer(write_transaction& tx, const std::string& stream, const std::string& consumer);
 

@@ -54,7 +54,7 @@ public:
         require_offset(offset);
         auto step = [stream = std::move(stream), consumer = std::move(consumer), offset](
                         write_transaction& tx
-                    ) { return save_offset(tx, stream, consumer, offset); };
+                    ) { return save_offset(tx, stream, consumer, offset, {}); };
         const save_outcome outcome = co_await own_->run(std::move(step));
         co_return outcome;
     }

@@ -60,8 +60,13 @@ public:
     /// Call this before the write is queued.
     void set_waiter(completion<result> done) noexcept { done_ = std::move(done); }
 
+    /// Call this before a publish is queued. `place` must outlive the write.
+    void set_pipeline(const pipeline_place& place) noexcept { pipeline_ = &place; }
+
     void apply(write_transaction& transaction) override {
         try {
+            if (pipeline_ != nullptr && pipeline_->follows_failure())
+                throw earlier_publish_failed();
             value_ = work_(transaction);
         } catch (const storage_fault&) {
             throw;
@@ -70,9 +75,13 @@ public:
         }
     }
 
-    void expire() noexcept override { fault_ = std::make_exception_ptr(too_late()); }
+    void expire() noexcept override {
+        if (pipeline_ != nullptr) pipeline_->mark_failed();
+        fault_ = std::make_exception_ptr(too_late());
+    }
 
     void settle(const std::exception_ptr& fault) noexcept override {
+        if (fault && pipeline_ != nullptr) pipeline_->mark_failed();
         if (fault || fault_) {
             done_.fail(fault ? fault : fault_);
         } else {
@@ -82,6 +91,7 @@ public:
 
 private:
     Work work_;
+    const pipeline_place* pipeline_ = nullptr;
     completion<result> done_;
     result value_{};
     std::exception_ptr fault_;

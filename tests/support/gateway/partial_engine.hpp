@@ -33,7 +33,7 @@ public:
     awaitable<store::trim_outcome> trim(store::trim_request, deadline_t) override { refuse(); }
 
     awaitable<store::save_outcome>
-    save_offset(std::string, std::string, store::offset_t, deadline_t) override {
+    save_offset(std::string, std::string, store::offset_t, deadline_t, std::string) override {
         refuse();
     }
 
