@@ -60,6 +60,7 @@ net::response come_back_later(const problem& told) {
     answer.log_reason = told.log_reason();
     answer.body = retry_line(1000, 10'000) + "\n";
     answer.must_close = true;
+    answer.is_aborted = true; // Some clients reconnect only after an error.
     return answer;
 }
 
@@ -88,7 +89,7 @@ net::response stale_absence(exchange& request) {
         told.with_advice("Basic authentication is not supported, so a sender that cannot set this "
                          "header must add access_token=<token> to its URL");
     const bool will_pass = told.status() == 503 || told.status() == 429;
-    // With format=raw, an empty response would mean that the stream is complete.
+    // An SDK that reads format=raw retries after an error status, but not after an abort.
     if (request.is_event_stream() && will_pass &&
         find_in_query(request.raw_query(), "format") != "raw")
         return come_back_later(told);

@@ -59,6 +59,21 @@ bool is_publish_attempt(const exchange& request) {
     return true;
 }
 
+[[gnu::noinline]] boost::asio::awaitable<bool>
+send_failure(exchange& request, std::exception_ptr failure) {
+    net::response answer = answer_to(request, failure);
+    if (!answer.is_aborted || request.is_head || !request.http || request.http->is_streaming())
+        co_return send_response(request, std::move(answer));
+    log_rejection(request, answer);
+    request.add_common_headers(answer);
+    const std::string body = std::exchange(answer.body, {});
+    request.http->reset_if_incomplete();
+    request.http->begin_stream(std::move(answer), false);
+    request.http->out().push_copy(body);
+    co_await request.http->drain_and_abort();
+    co_return false;
+}
+
 /// Monitoring and the dashboard's files do not depend on the memory budget. The margin is for the
 /// fields around events that were too few to count.
 bool is_uncounted_response(const exchange& request, const route& row, const net::response& answer) {
@@ -74,6 +89,7 @@ retry_with_memory(exchange& request, memory_demand demand);
 [[gnu::flatten]] boost::asio::awaitable<bool> answer_request(exchange& request) {
     auth::pending_fetch fetch;
     memory_demand missing;
+    std::exception_ptr failure;
     try {
         auto admitted = admit(request);
         if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
@@ -93,8 +109,9 @@ retry_with_memory(exchange& request, memory_demand demand);
     } catch (const memory_needed& needed) {
         missing = needed.demand;
     } catch (...) {
-        co_return send_response(request, answer_to(request, std::current_exception()));
+        failure = std::current_exception();
     }
+    if (failure) co_return co_await send_failure(request, failure);
     if (missing.bytes > 0) co_return co_await retry_with_memory(request, missing);
     co_await wait_for_keys(request.shard, std::move(fetch));
     request.has_waited_for_keys = true;

@@ -24,7 +24,7 @@ void scan_scheduler::ticket::release() noexcept {
 }
 
 void scan_scheduler::grant_turns() noexcept {
-    for (; turns_ < turns_max && !queue_.empty(); ++turns_) {
+    for (; turns_ < turns_max_ && !queue_.empty(); ++turns_) {
         ticket& next = *queue_.begin()->second;
         next.stop_waiting();
         next.has_turn_ = true;

@@ -1,7 +1,6 @@
 #pragma once
-// Lets only a few reads of buckets work at the same time, so that each of them finishes soon, and
-// the shard stays responsive. The read with the least remaining work comes next. One per shard.
-// Single thread.
+// Lets only a few long reads work at the same time, so that each of them finishes soon, and
+// the shard stays responsive. The read with the least remaining work comes next. Single thread.
 
 #include "base/wakeup.hpp"
 
@@ -13,6 +12,9 @@ namespace streamld {
 
 class scan_scheduler {
 public:
+    /// A read also keeps its turn while it waits for the store.
+    explicit scan_scheduler(std::size_t turns_max = 8) noexcept : turns_max_(turns_max) {}
+
     /// One read's right to work, or its place in the queue. The destructor releases it.
     class ticket {
     public:
@@ -44,12 +46,10 @@ public:
     };
 
 private:
-    // A read also keeps its turn while it waits for the store.
-    static constexpr std::size_t turns_max = 8;
-
     void grant_turns() noexcept;
 
     std::multimap<double, ticket*> queue_; // By remaining work, and then by arrival.
+    std::size_t turns_max_;
     std::size_t turns_ = 0;
 };
 

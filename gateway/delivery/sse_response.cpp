@@ -1,9 +1,12 @@
 #include "delivery/sse_response.hpp"
 
+#include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 #include "delivery/writer_sink.hpp"
 
+#include <algorithm>
 #include <random>
 #include <utility>
 
@@ -26,6 +29,21 @@ std::string retry_line(int least, int most) {
     return "retry: " + std::to_string(spread(random)) + "\n";
 }
 
+std::optional<gap_id> gap_id::parse(std::string_view id) {
+    using enum store::verdict;
+    if (take_part(id, '.') != "gap") return std::nullopt;
+    const std::string_view name = take_part(id, '.');
+    const auto index = parse_integer<std::size_t>(id);
+    for (const store::verdict each : {trimmed, ahead, foreign})
+        if (index && name == name_of(reason_of(each))) return gap_id{each, *index};
+    return std::nullopt;
+}
+
+std::string gap_id::line() const {
+    return "id: gap." + std::string(name_of(reason_of(reason))) + '.' + std::to_string(stream) +
+           '\n';
+}
+
 void push_sse_signal(
     net::stream_writer& out,
     const sse_options& options,
@@ -34,10 +52,8 @@ void push_sse_signal(
     std::string_view json,
     bool has_notice
 ) {
-    const bool is_final = kind == signal_kind::gap || kind == signal_kind::ended;
-    const bool is_event = kind == signal_kind::position ? options.position == position_form::event
-                                                        : !is_final || options.sends_gap_event();
-    if (is_event || (has_notice && options.has_staleness_event))
+    const bool is_plain_position = kind == signal_kind::position && !has_notice;
+    if (is_plain_position ? options.position == position_form::event : options.has_named_events())
         return out.push_copy(sse_signal(kind, id_line, json));
     // No event follows a gap, and parsers discard an unfinished block.
     const bool ends_block = options.position != position_form::line || kind == signal_kind::gap;
@@ -67,11 +83,11 @@ public:
     void overtaken(offset_t horizon) override {
         if (horizon <= own().head) return;
         own().head = horizon;
-        if (response_->options_.has_gap_event) response_->push_position(true);
+        if (response_->options_.has_named_events()) response_->push_position(true);
     }
 
     [[nodiscard]] bool reports_staleness() const noexcept override {
-        return response_->options_.has_staleness_event;
+        return response_->options_.has_named_events();
     }
 
     void signal(const read_signal& signal) override { response_->signal(signal); }
@@ -97,7 +113,7 @@ std::unique_ptr<sink> sse_response::add(const std::string& stream, const opening
 }
 
 void sse_response::begin(const read_notice& notice) {
-    push_position(options_.has_gap_event, notice);
+    push_position(true, notice);
 }
 
 void sse_response::append_id(std::string& out, bool has_epochs) const {
@@ -167,17 +183,27 @@ void sse_response::frames(std::size_t index, const frame_slice& slice) {
     }
 }
 
+std::size_t sse_response::index_of(const std::string& stream) const {
+    const auto found = std::ranges::find(places_, stream, &place::stream);
+    return static_cast<std::size_t>(found - places_.begin());
+}
+
 void sse_response::signal(const read_signal& signal) {
     const signal_kind kind = signal.kind;
     if (kind == signal_kind::position || kind == signal_kind::caught_up) {
         if (has_moved_ && (kind == signal_kind::position || options_.is_filtered)) push_position();
         return;
     }
-    // A browser reconnects by itself, with the last id. If the epoch has changed, that id must
-    // contain the old one, or the browser would continue in another log.
     std::string id;
-    if (kind != signal_kind::gap) append_id(id, options_.has_epoch_id);
-    if (signal.reason == store::verdict::foreign) append_id(id, true);
+    // StreamLD's binding, which has id=sequence without gap=event, reserves no ID.
+    const bool has_gap_id =
+        options_.has_gap_event || (options_.has_epoch_id && options_.has_named_events());
+    if (kind != signal_kind::gap)
+        append_id(id, options_.has_epoch_id);
+    else if (has_gap_id)
+        id = gap_id{signal.reason, index_of(signal.stream)}.line();
+    else if (signal.reason == store::verdict::foreign)
+        append_id(id, true); // Without the old epoch, a browser would continue in another log.
     std::string json;
     json_object data = begin_signal(json, signal, options_.format.is_jsonld());
     // Earlier clients read `event` from every message whose name they do not know.

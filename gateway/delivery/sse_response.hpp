@@ -8,6 +8,7 @@
 #include "net/stream_writer.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,16 +24,15 @@ enum class position_form {
 struct sse_options {
     wire_format format;
     position_form position = position_form::event;
-    bool has_epoch_id = false;         // id=epoch
-    bool has_gap_event = false;        // gap=event. The first position then includes the heads.
-    bool has_staleness_event = false;  // safe=true or gap=event
+    bool has_epoch_id = true;          // False with id=sequence.
+    bool has_gap_event = false;        // gap=event or safe=true
     bool has_heartbeat_event = false;  // heartbeat=event
     bool has_disconnect_event = false; // disconnect=event
     bool is_filtered = false;          // Named streams are filtered or conflated.
-    bool sends_retry = true;           // Durable Streams has no `retry:` lines.
+    bool is_durable_stream = false;    // That protocol has neither `retry:` lines nor aborts.
 
-    /// If false, the client wants only data: it gets no `end` event, and a gap aborts the response.
-    [[nodiscard]] bool sends_gap_event() const noexcept {
+    /// If false, the client wants only data: it gets no `gap`, `end` or `staleness` event.
+    [[nodiscard]] bool has_named_events() const noexcept {
         return has_gap_event || position == position_form::event;
     }
 };
@@ -66,6 +66,7 @@ private:
     [[nodiscard]] bool is_multiple() const noexcept { return places_.size() > 1; }
 
     void frames(std::size_t index, const frame_slice& slice);
+    [[nodiscard]] std::size_t index_of(const std::string& stream) const;
     void append_id(std::string& out, bool has_epochs) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
     void push_position(bool has_heads = false, const read_notice& notice = {});
@@ -77,7 +78,7 @@ private:
 };
 
 /// Queues a signal as a named event, or only its id if the client does not want that event. A
-/// client that asks for signals always gets a position that has a read_notice.
+/// client with named events always gets a position that has a read_notice.
 void push_sse_signal(
     net::stream_writer& out,
     const sse_options& options,
@@ -86,6 +87,17 @@ void push_sse_signal(
     std::string_view json,
     bool has_notice = false
 );
+
+/// The reserved ID of a final `gap` event. A client that reconnects with it gets status 409.
+struct gap_id {
+    store::verdict reason = store::verdict::trimmed;
+    std::size_t stream = 0; // An index into the request's streams.
+
+    /// Returns nothing for any other ID.
+    [[nodiscard]] static std::optional<gap_id> parse(std::string_view id);
+
+    [[nodiscard]] std::string line() const;
+};
 
 [[nodiscard]] net::response event_stream_head();
 

@@ -10,15 +10,17 @@ namespace streamld {
 
 class websocket_sink final : public writer_sink {
 public:
-    /// `ref_json` is the request's `ref`, as JSON text. Without it, only final signals are sent.
+    /// `ref_json` is the request's `ref`, as JSON text. Without it, no positions are sent.
     websocket_sink(net::websocket_connection& connection, std::string ref_json, bool is_jsonld)
         : writer_sink(connection.out()), connection_(connection), ref_json_(std::move(ref_json)),
           is_jsonld_(is_jsonld) {}
 
-    [[nodiscard]] bool reports_staleness() const noexcept override { return !ref_json_.empty(); }
+    [[nodiscard]] bool reports_staleness() const noexcept override { return true; }
 
     void signal(const read_signal& signal) override {
-        if (signal.is_final() || !ref_json_.empty())
+        const bool is_position =
+            signal.kind == signal_kind::position || signal.kind == signal_kind::caught_up;
+        if (!is_position || !ref_json_.empty())
             connection_.send_text(signal_json(signal, is_jsonld_, ref_json_));
     }
 

@@ -33,7 +33,7 @@ public:
         out_.push(net::piece{slice.block, slice.bytes()});
     }
 
-    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) final {
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override {
         out_.push(net::piece{block, block->bytes(from, to)});
         return to;
     }

@@ -32,10 +32,6 @@ struct read_signal {
     std::string position = {};                          // The pattern's cursor.
     store::verdict reason = store::verdict::resolvable; // The cause of a gap.
     bool is_deleted = false;
-
-    [[nodiscard]] bool is_final() const noexcept {
-        return kind == signal_kind::gap || kind == signal_kind::ended;
-    }
 };
 
 [[nodiscard]] read_signal

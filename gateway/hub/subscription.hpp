@@ -57,6 +57,9 @@ public:
     /// Call this when the client has a new token. A pattern includes only the granted streams.
     virtual void set_grant(const std::vector<std::string>& /*patterns*/) {}
 
+    /// True if the subscription's one stream was closed as abandoned.
+    [[nodiscard]] virtual bool is_abandoned() const noexcept { return false; }
+
     [[nodiscard]] virtual bool is_pattern() const noexcept = 0;
     /// The stream's name, or the pattern.
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;

@@ -15,6 +15,7 @@ struct response {
     std::string log_reason;   // Why it was refused, for the log only.
     bool is_exact = false;    // Nothing may be added to the body, not even a line break at its end.
     bool must_close = false;  // Close an HTTP/1.x connection after this response.
+    bool is_aborted = false;  // The session aborts the response after its body.
     bool has_upgrade = false; // There is an Upgrade header, which Connection has to name.
 
     response() = default;

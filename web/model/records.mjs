@@ -117,7 +117,15 @@ export const messages = {
   },
   SaveOffset: {
     type: "SaveOffset",
-    members: [["stream", value("StreamOrUrl")], "match", "consumer", "offset", "position", "ref"],
+    members: [
+      ["stream", value("StreamOrUrl")],
+      "match",
+      "consumer",
+      "offset",
+      "epoch",
+      "position",
+      "ref",
+    ],
     required: ["@type", "consumer"],
     either: [
       ["stream", "offset"],
@@ -244,7 +252,7 @@ export const messages = {
       "access",
       "ref",
     ],
-    required: ["@type", "ref"],
+    required: ["@type"],
     either: [
       ["stream", "after", "head"],
       ["match", "position"],

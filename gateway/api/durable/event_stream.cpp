@@ -77,7 +77,8 @@ void begin_event_stream(exchange& request, const read_start& start, opened_read 
     head.set("X-Accel-Buffering", "no");
     if (start.state.type.is_binary()) head.set("Stream-SSE-Data-Encoding", "base64");
     add_notice(request, head, start.notice);
-    auto& session = event_stream_session::start(request, std::move(head), {.sends_retry = false});
+    auto& session =
+        event_stream_session::start(request, std::move(head), {.is_durable_stream = true});
     if (const auto duration = start.stay_max()) session.end_after(*duration);
     session.subscribe(std::move(opened), std::make_unique<event_sink>(session.out(), start));
 }

@@ -84,10 +84,12 @@ net::response stream_answer(const exchange& request, int status, const store::st
         answer.body, info, request.shard.hub.stale.captures()->find(info.stream), is_stale
     );
     answer.set("ETag", status_tag(request, info, is_stale));
+    // StreamLD's SSE binding requires the bare sequence number as the ID.
     answer.set(
         "Link",
         "</streams/" + percent_encode(info.stream) +
-            "/events>; rel=\"https://openfaster.org/streamld#sse\"; type=\"text/event-stream\""
+            "/events?id=sequence>; rel=\"https://openfaster.org/streamld#sse\"; "
+            "type=\"text/event-stream\""
     );
     answer.set(
         "Link",

@@ -3,6 +3,9 @@
 #include "api/exchange/memory.hpp"
 #include "net/client_key.hpp"
 
+#include <algorithm>
+#include <random>
+
 namespace streamld::api {
 
 namespace {
@@ -22,6 +25,14 @@ std::uint64_t client_of(const exchange& request) {
 
 live_client live_client_of(const exchange& request, transport by) {
     return {by, to_string(request.client()), live_client::clock::now(), request.rights.allowed()};
+}
+
+std::chrono::milliseconds
+drain_delay(const shard_services& shard, std::chrono::milliseconds span_max) {
+    thread_local std::minstd_rand random{std::random_device{}()};
+    const auto wanted = static_cast<std::int64_t>(shard.counters.connections()) * 10;
+    const std::int64_t span = std::clamp<std::int64_t>(wanted, 0, span_max.count());
+    return std::chrono::milliseconds(std::uniform_int_distribution<std::int64_t>(0, span)(random));
 }
 
 void meter_publish(shard_services& shard, const access& rights, std::uint64_t client) {

@@ -13,6 +13,11 @@ namespace streamld::api {
 /// Call it before the response starts, because that frees the request.
 [[nodiscard]] live_client live_client_of(const exchange& request, transport by);
 
+/// A random delay for a disconnect at a shutdown, so that the clients do not return at once. The
+/// disconnects take 10 ms for each of the shard's connections, and at most `span_max`.
+[[nodiscard]] std::chrono::milliseconds
+drain_delay(const shard_services& shard, std::chrono::milliseconds span_max);
+
 /// Counts one publish, where there is a limit. Throws problem if it comes too early.
 void meter_publish(shard_services& shard, const access& rights, std::uint64_t client);
 void meter_publish(const exchange& request);

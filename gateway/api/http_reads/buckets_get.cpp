@@ -29,9 +29,12 @@ namespace {
 constexpr std::size_t table_bucket_bytes = 160;
 constexpr std::size_t response_bucket_bytes = 400;
 
+constexpr int series_max = 200; // For each field.
+
 struct sample_query : sample_selection {
     time_period period = {};
     std::size_t groups_max = 0;
+    bool may_omit_groups = false;
 };
 
 /// The distinct values of `field`, `by` or `time`.
@@ -83,7 +86,9 @@ sample_query read_sample_query(const parameters& query) {
     wanted.period.until_ms = read_period_bound(query, "until").value_or(wanted.period.until_ms);
     if (wanted.period.since_ms >= wanted.period.until_ms)
         throw problem(kind::invalid_parameter, "`since` must be earlier than `until`");
-    wanted.groups_max = static_cast<std::size_t>(read_count(query, "limit", 1, 200).value_or(50));
+    const auto limit = read_count(query, "limit", 1, series_max);
+    wanted.groups_max = static_cast<std::size_t>(limit.value_or(series_max));
+    wanted.may_omit_groups = limit.has_value();
     return wanted;
 }
 
@@ -214,6 +219,14 @@ scan_range(exchange& request, opened_read opened, bucket_reader& reader) {
     co_await read.scan(std::move(drive));
 }
 
+problem too_many_series() {
+    return {
+        kind::invalid_parameter,
+        "`by` gives more than " + std::to_string(series_max) +
+            " series, or labels of more than 4096 bytes; add a filter, narrow the pattern, or pass "
+            "`limit` to accept a result that omits series"};
+}
+
 problem too_many_buckets() {
     return {
         kind::invalid_parameter,
@@ -253,6 +266,7 @@ try_summarize(exchange& request, const sample_query& query, std::int64_t& assume
     );
     co_await scan_range(request, std::move(opened), reader);
     if (result.gap) co_return gap_response(*result.gap, false);
+    if (summary.has_omitted_groups() && !query.may_omit_groups) throw too_many_series();
     if (summary.table().has_overflowed()) throw too_many_buckets();
     if (summary.table().is_too_wide()) {
         assumed_step_max_ms = summary.table().input_step_ms();

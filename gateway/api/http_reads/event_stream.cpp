@@ -8,7 +8,6 @@
 #include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
 #include "delivery/pattern_sse_sink.hpp"
-#include "delivery/raw_sink.hpp"
 
 #include <algorithm>
 
@@ -18,6 +17,18 @@ namespace {
 
 bool is_at_end(const opened_read& read) {
     return read.stream.bounds.is_closed && read.stream.after >= read.stream.bounds.head;
+}
+
+void refuse_abandoned(const store::stream_bounds& bounds) {
+    constexpr auto detail = "the stream was closed as abandoned, so it is incomplete";
+    if (bounds.is_abandoned) throw problem(kind::stream_closed, detail).with_head(bounds.head);
+}
+
+/// The response to a client that has reconnected after a final `gap` event.
+answer_t repeat_gap(exchange& request, const subscribe_request& read, store::verdict reason) {
+    if (read.pattern) co_return gap_response(pattern_gap(read.name(), reason), false);
+    store::stream_bounds bounds = co_await request.shard.hub.reads.bounds(read.stream);
+    co_return gap_response(stream_gap(read.stream, reason, std::move(bounds)), false);
 }
 
 /// Whether a raw read gets 204. Throws problem at the end of an abandoned stream. A raw reader
@@ -33,28 +44,26 @@ is_raw_read_over(const exchange& request, const opened_read& read, bool is_recon
         has_more = co_await request.read(may_have_matches, rest, std::cref(read.request.view));
     }
     if (has_more) co_return false;
-    if (bounds.is_abandoned) {
-        constexpr auto detail = "the stream was closed as abandoned, so it is incomplete";
-        throw problem(kind::stream_closed, detail).with_head(bounds.head);
-    }
+    refuse_abandoned(bounds);
     // EventSource needs the 204, but an SDK throws if a response has no body.
     co_return is_reconnect || request.header("Accept") == "text/event-stream";
 }
 
 void follow_raw(event_stream_session& session, opened_read read) {
-    auto output =
-        std::make_unique<raw_sink>(session.out(), [&session] { session.mark_complete(); });
-    session.subscribe(std::move(read), std::move(output));
+    // This format has no signals. Only the end of the response shows whether it is complete.
+    session.subscribe(std::move(read), std::make_unique<writer_sink>(session.out()));
     session.out().flush();
 }
 
 void follow_pattern(event_stream_session& session, opened_read read, const sse_options& options) {
     const pattern_opening& start = read.pattern;
-    auto output = std::make_unique<pattern_sse_sink>(session.out(), options);
+    auto output = std::make_unique<pattern_sse_sink>(session.out(), options, start, [&session] {
+        session.end_after_gap_event();
+    });
     const read_signal first = read.signal_at_start(signal_kind::position);
     const bool has_backlog = start.from.place < start.head;
     if (has_backlog) output->send(first, start.notice);
-    if (start.notice.has(omission::stale) && options.has_staleness_event)
+    if (start.notice.has(omission::stale) && options.has_named_events())
         output->signal(read.signal_at_start(signal_kind::stale));
     // At the head, the subscription itself reports the position at once, but not the notice.
     if (!has_backlog && !start.notice.empty()) output->send(first, start.notice);
@@ -77,7 +86,7 @@ void follow_named(
         outputs.push_back(response->add(read.request.stream, read.stream));
     // This precedes the first position, which can tell the client that it has caught up.
     for (const opened_read& read : reads)
-        if (read.notice().has(omission::stale) && options.has_staleness_event)
+        if (read.notice().has(omission::stale) && options.has_named_events())
             response->signal(read.signal_at_start(signal_kind::stale));
     response->begin(combined_notice(reads));
     for (std::size_t i = 0; i < reads.size(); ++i)
@@ -93,6 +102,10 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
     for (const std::string& stream : streams)
         require_read_permission(request.rights, {stream});
     event_stream_start start = read_event_stream_start(request, streams);
+    if (start.gap)
+        co_return co_await repeat_gap(
+            request, start.requests.at(start.gap->stream), start.gap->reason
+        );
     const sse_options& options = start.options;
     net::response head = event_stream_head();
     add_addresses(request, head);
@@ -103,13 +116,19 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
         if (const auto gap = read.gap()) {
             if (!options.has_gap_event || request.is_head) co_return gap_response(*gap, false);
             head.problem = "gap";
-            head.body = sse_signal(gap->kind, {}, signal_json(*gap, options.format.is_jsonld()));
+            const std::string json = signal_json(*gap, options.format.is_jsonld());
+            head.body = sse_signal(gap->kind, gap_id{gap->reason, reads.size()}.line(), json);
             co_return head;
         }
         reads.push_back(std::move(read));
     }
     // A browser reconnects even after the `end` event. Only a 204 stops it.
     bool is_over = start.is_reconnect && std::ranges::all_of(reads, is_at_end);
+    // A client that was disconnected after the last event has not learned how its stream ended.
+    // The JavaScript client, which has gap=event, asks for that after a 204.
+    if (is_over && !options.has_gap_event)
+        for (const opened_read& read : reads)
+            refuse_abandoned(read.stream.bounds);
     if (options.format.is_raw())
         is_over = co_await is_raw_read_over(request, reads.front(), start.is_reconnect);
     if (is_over) {

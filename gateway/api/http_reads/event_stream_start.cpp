@@ -1,6 +1,7 @@
 #include "api/http_reads/event_stream_start.hpp"
 
 #include "api/http/problem.hpp"
+#include "api/read/last_search.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/split.hpp"
 
@@ -76,14 +77,12 @@ void check_raw_parameters(const parameters& query, bool is_single_stream) {
 
 sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     sse_options options;
-    const bool is_safe = query.flag("safe");
-    options.has_gap_event = read_switch(query, "gap", "event", "status").value_or(is_safe);
-    options.has_staleness_event = is_safe || options.has_gap_event;
+    options.has_gap_event =
+        read_switch(query, "gap", "event", "status").value_or(query.flag("safe"));
+    options.has_epoch_id = read_switch(query, "id", "epoch", "sequence").value_or(true);
     // A table is wrong once its stream was deleted, even if its reader has missed no event.
     const std::string* const from = query.find("from");
     const bool reads_table = from != nullptr && *from == "latest";
-    options.has_epoch_id =
-        read_switch(query, "id", "epoch", "sequence").value_or(is_safe || reads_table);
     if (reads_table && !options.has_epoch_id)
         throw problem(kind::invalid_parameter, "id=sequence cannot be combined with from=latest");
     options.has_heartbeat_event = is_given(query, "heartbeat", "event");
@@ -95,7 +94,7 @@ sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     options.position = read_position_form(query.find("position"), options.format.content);
     if (!options.format.is_raw()) return options;
     check_raw_parameters(query, is_single_stream);
-    return {.format = {framing::sse_with_epoch, frame_content::raw}};
+    return {{framing::sse_with_epoch, frame_content::raw}, position_form::line};
 }
 
 void start_at(subscribe_request& request, const event_id& id) {
@@ -193,7 +192,8 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
     if (streams.size() > 1 && request.query.find("epoch") != nullptr)
         throw problem(
             kind::invalid_parameter,
-            "`epoch` applies only to a single stream; with several streams, use safe=true"
+            "`epoch` applies only to a single stream; with several streams, resume with "
+            "Last-Event-ID, which contains their epochs"
         );
     if (streams.size() > 1 && request.query.find("search") != nullptr)
         throw problem(
@@ -212,7 +212,14 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
     start.options.is_filtered = !streams.empty() && (view.is_filtered() || view.is_conflated());
     const std::string id = last_event_id(request);
     start.is_reconnect = !id.empty();
-    if (start.is_reconnect) apply_last_event_id(start, id);
+    if (const auto gap = gap_id::parse(id); gap && gap->stream < start.requests.size())
+        start.gap = gap;
+    if (start.is_reconnect && !start.gap) apply_last_event_id(start, id);
+    for (subscribe_request& wanted : start.requests) {
+        read_strictness(request.query, wanted);
+        wanted.allows_missing_snapshot |= start.options.has_gap_event;
+        search_to_end(wanted);
+    }
     return start;
 }
 

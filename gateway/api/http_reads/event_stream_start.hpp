@@ -32,7 +32,8 @@ struct event_id {
 struct event_stream_start {
     std::vector<subscribe_request> requests; // One for each stream, or one for the pattern.
     sse_options options;
-    bool is_reconnect = false; // The request has a Last-Event-ID.
+    bool is_reconnect = false;      // The request has a Last-Event-ID.
+    std::optional<gap_id> gap = {}; // Set if that is the ID of a final `gap` event.
 };
 
 /// `streams` is empty for a pattern. Throws problem.

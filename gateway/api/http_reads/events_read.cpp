@@ -125,7 +125,7 @@ subscribe_request requested_read(const exchange& request, store::start_kind when
     auto wanted = request.names.empty()
                       ? read_pattern_subscription(request.query, when_absent)
                       : read_subscribe_request(request.names[0], request.query, when_absent);
-    wanted.is_strict = request.query.flag("strict");
+    read_strictness(request.query, wanted);
     return wanted;
 }
 

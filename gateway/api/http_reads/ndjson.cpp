@@ -6,6 +6,7 @@
 #include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
+#include "api/read/last_search.hpp"
 #include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
 
@@ -37,6 +38,8 @@ wire_format line_format(const parameters& query) {
 answer_t answer_ndjson(exchange& request) {
     subscribe_request wanted = requested_read(request, store::start_kind::oldest);
     wanted.kind = read_kind::range;
+    wanted.includes_kept = wanted.start.kind == store::start_kind::oldest && !wanted.latest_through;
+    search_to_end(wanted);
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
     opened_read opened = co_await open_read(request, wanted, format);

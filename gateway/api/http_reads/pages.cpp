@@ -8,6 +8,7 @@
 #include "api/read/bounded_read.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
+#include "api/read/last_search.hpp"
 #include "delivery/page_sink.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
@@ -186,6 +187,7 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     wanted.view.conflate = std::min(wanted.view.conflate, poll_conflation_max);
     const std::size_t limit = page_limit(request.query);
     wanted.kind = waits ? read_kind::long_poll : read_kind::range;
+    if (waits) search_to_end(wanted);
     opened_read opened = co_await open_read(request, std::move(wanted), format);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
     const page_options options{format, limit, wait};

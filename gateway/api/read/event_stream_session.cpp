@@ -4,7 +4,10 @@
 #include "base/job_log.hpp"
 #include "base/json_string.hpp"
 
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
 
@@ -71,9 +74,9 @@ event_stream_session::start(exchange& request, net::response head, const sse_opt
     request.add_common_headers(head);
     std::unique_ptr<event_stream_session> owned(new event_stream_session(request, options));
     event_stream_session& session = *owned;
-    if (options.format.is_raw()) session.http_->reset_if_incomplete();
+    if (!options.is_durable_stream) session.http_->reset_if_incomplete();
     session.http_->begin_stream(std::move(head), false);
-    if (options.sends_retry) session.out().push_copy(retry_line(1500, 2500));
+    if (!options.is_durable_stream) session.out().push_copy(retry_line(1500, 2500));
     request.shard.sessions.keep("event stream", std::move(owned));
     return session;
 }
@@ -101,6 +104,7 @@ void event_stream_session::tick(watchdog::clock::time_point now) {
 void event_stream_session::read_ended(const subscription_set::entry& ended, ending why) {
     last_positions_.resize(std::max(last_positions_.size(), ended.number + 1));
     last_positions_[ended.number] = ended.read.source().place();
+    has_abandoned_stream_ |= ended.read.source().is_abandoned();
     if (why != ending::finished) end(why);
     // work() decides whether this was the last read, because the handler may still be adding reads.
     --open_reads_;
@@ -110,6 +114,11 @@ void event_stream_session::read_ended(const subscription_set::entry& ended, endi
 void event_stream_session::end(ending why) noexcept {
     if (!ended_) ended_ = why;
     wakeup_.notify();
+}
+
+void event_stream_session::end_after_gap_event() noexcept {
+    has_sent_gap_event_ = true;
+    end(ending::gap);
 }
 
 void event_stream_session::cancel() noexcept {
@@ -138,28 +147,33 @@ boost::asio::awaitable<bool> event_stream_session::work() {
     co_return false;
 }
 
+bool event_stream_session::ends_normally(ending why) const noexcept {
+    if (options_.is_durable_stream) return true;
+    if (why == ending::finished) return options_.has_named_events() || !has_abandoned_stream_;
+    if (why == ending::gap) return options_.has_named_events() || has_sent_gap_event_;
+    return options_.has_disconnect_event && !disconnect_reason(why).empty();
+}
+
 boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
-    if (options_.format.is_raw()) {
-        if (is_complete_)
-            co_await http_->end_stream();
-        else if (out().is_closed())
-            http_->abort();
-        else
-            co_await http_->drain_and_abort();
-        co_return;
-    }
-    if (why == ending::gap && !options_.sends_gap_event()) {
-        // The client sees a network error, and learns of the gap when it reconnects.
-        co_await http_->drain_and_abort();
-        co_return;
-    }
     const bool is_temporary = why == ending::shutdown || why == ending::store_failed;
-    if (is_temporary && options_.sends_retry) out().push_copy(retry_line(1000, 10'000) + "\n");
+    // An SDK that reads format=raw would take a block without data for a message.
+    if (is_temporary && !options_.is_durable_stream && !options_.format.is_raw())
+        out().push_copy(retry_line(1000, 10'000) + "\n");
     const std::string_view reason = disconnect_reason(why);
     if (options_.has_disconnect_event && !reason.empty())
         out().push_copy(control_event(signal_kind::disconnect, options_.format.is_jsonld(), reason)
         );
-    co_await http_->end_stream();
+    if (ends_normally(why)) co_return co_await http_->end_stream();
+    if (why == ending::shutdown && !out().is_closed()) {
+        // Most clients also obey `retry:`, so this may take less of the drain than WebSockets do.
+        const auto delay = drain_delay(shard_, shard_.settings.drain / 5);
+        boost::asio::steady_timer timer(shard_.turn.loop(), delay);
+        co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+    }
+    if (out().is_closed())
+        http_->abort();
+    else
+        co_await http_->drain_and_abort();
 }
 
 } // namespace streamld::api

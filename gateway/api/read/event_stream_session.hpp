@@ -1,7 +1,9 @@
 #pragma once
 // Runs every SSE response: its heartbeats, token expiry, log line and last events. The handler only
 // supplies the reads and their sinks. The response ends when all of its streams have closed, or
-// when one read ends for another reason. The shard's nursery owns the session. Single thread.
+// when one read ends for another reason. It is aborted unless it is complete or its last event
+// explains its end, because many clients take a normal end for the end of the stream. The shard's
+// nursery owns the session. Single thread.
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscription_set.hpp"
@@ -22,8 +24,8 @@ public:
 
     void end_after(std::chrono::milliseconds duration) noexcept { duration_max_ = duration; }
 
-    /// With format=raw, the response is aborted unless this has been called.
-    void mark_complete() noexcept { is_complete_ = true; }
+    /// For a sink that has sent a final `gap` event, whatever the options are.
+    void end_after_gap_event() noexcept;
 
 private:
     event_stream_session(exchange& request, const sse_options& options);
@@ -36,6 +38,7 @@ private:
     void tick(watchdog::clock::time_point now);
     void read_ended(const subscription_set::entry& ended, ending why);
     void end(ending why) noexcept;
+    [[nodiscard]] bool ends_normally(ending why) const noexcept;
     boost::asio::awaitable<void> finish_response(ending why);
 
     shard_services& shard_;
@@ -53,7 +56,8 @@ private:
     std::vector<reader_place> last_positions_; // For the log, in the order of subscribe().
     std::optional<ending> ended_;
     bool is_cancelled_ = false;
-    bool is_complete_ = false;
+    bool has_abandoned_stream_ = false;
+    bool has_sent_gap_event_ = false;
     wakeup wakeup_;
     watchdog::member timer_;
 };

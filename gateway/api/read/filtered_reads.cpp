@@ -117,7 +117,8 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     const std::string& stream,
     const view_options& view,
     search_cursor search,
-    const backward_limits* page
+    const backward_limits* page,
+    store::deadline_t stop_at
 ) {
     read_queue& queue = shard_hub.queue;
     const auto deadline = queue.deadline();
@@ -142,6 +143,8 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     const auto distance = view.is_filtered() ? offset_t{scanned_events_max} : search.count;
     const offset_t lowest = std::min(end, std::max(bounds.horizon, end - distance));
     last_matches start{view.is_filtered() ? end : lowest, bounds.head};
+    start.epoch = bounds.epoch;
+    start.horizon = bounds.horizon;
     backward_count count(search.count, bytes_max);
     if (count.left() == 0) co_return start;
     for (backward_scan scan(queue, stream, view); start.after > lowest;) {
@@ -151,17 +154,21 @@ boost::asio::awaitable<last_matches> locate_last_matches(
             );
         start.after = co_await scan.step(lowest, start.after, deadline);
         for (auto match = scan.matches.rbegin(); match != scan.matches.rend(); ++match) {
-            if (!count.add(match->bytes)) co_return last_matches{match->sequence, bounds.head};
-            if (count.left() == 0) co_return last_matches{match->sequence - 1, bounds.head};
+            start.has_matches = true;
+            const bool fits = count.add(match->bytes);
+            if (fits && count.left() > 0) continue;
+            start.after = fits ? match->sequence - 1 : match->sequence;
+            co_return start;
         }
+        if (std::chrono::steady_clock::now() >= stop_at) break;
     }
-    if (lowest <= bounds.horizon) {
+    if (start.after <= bounds.horizon) {
         const offset_t wanted = view.is_filtered() ? 0 : std::max<offset_t>(end - distance, 0);
         const read_queue::slot slot = co_await queue.take_slot(deadline);
         const auto lost = co_await shard_hub.losses.lost_events(stream, bounds, wanted, end);
         start.notice.add(lost);
     } else if (view.is_filtered()) {
-        start.notice.stop_search({count.left(), lowest});
+        start.notice.stop_search({count.left(), start.after});
     }
     co_return start;
 }

@@ -21,16 +21,21 @@ struct last_matches {
     offset_t after = 0; // Precedes the matching events, or is where the search has stopped.
     offset_t head = 0;
     read_notice notice = {};
+    // These are set only without `page`.
+    std::string epoch = {};
+    offset_t horizon = 0;
+    bool has_matches = false;
 };
 
 /// Searches for the last `search.count` matching events up to `search.through`. With `page`, it
-/// finds only as many as fit into a page.
+/// finds only as many as fit into a page. It stops early at `stop_at`.
 boost::asio::awaitable<last_matches> locate_last_matches(
     hub& shard_hub,
     const std::string& stream,
     const view_options& view,
     search_cursor search,
-    const backward_limits* page
+    const backward_limits* page,
+    store::deadline_t stop_at
 );
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.

@@ -3,6 +3,7 @@
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
+#include "api/read/last_search.hpp"
 #include "api/read/mistaken_comparison.hpp"
 #include "api/read/replica_wait.hpp"
 #include "api/read/saved_positions.hpp"
@@ -66,15 +67,27 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
         .kind = request.kind,
         .page_size = request.page_size,
         .is_strict = request.is_strict,
-        .allows_lost_rows = request.allows_lost_rows};
+        .allows_lost_rows = request.allows_lost_rows,
+        .includes_kept = request.includes_kept};
     offset_t through = request.through.value_or(store::offset_max);
     // The store can only count back from the head, and only all events or those of one key.
     const bool needs_search = request.through || !request.view.is_simple();
-    if (request.start.kind == store::start_kind::last && needs_search) {
+    if (request.full_search) {
+        const search_slice& matches = request.full_search->result();
+        wanted.start = {store::start_kind::after, matches.after};
+        if (wanted.epoch.empty()) wanted.epoch = matches.epoch;
+        through = matches.head;
+        notice = matches.notice;
+    } else if (request.start.kind == store::start_kind::last && needs_search) {
         const search_cursor last =
             request.search.value_or(search_cursor{request.start.value, through});
         const auto matches = co_await locate_last_matches(
-            shard.hub, request.stream, request.view, last, request.backward
+            shard.hub,
+            request.stream,
+            request.view,
+            last,
+            request.backward,
+            store::deadline_t::max()
         );
         wanted.start = {store::start_kind::after, matches.after};
         through = std::min(through, matches.head);
@@ -85,6 +98,8 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
     notice.add(found.notice);
     notice.add_if(is_stale, omission::stale);
     found.notice = notice;
+    if (!found.gap && notice.has(omission::snapshot_trimmed) && !request.allows_missing_snapshot)
+        found.gap = stream_gap(request.stream, store::verdict::trimmed, found.bounds);
     if (is_range && !found.bounds.exists)
         throw problem(
             kind::unknown_stream,
@@ -120,9 +135,27 @@ boost::asio::awaitable<pattern_opening> open_pattern(
     }
     const feed_key feed{request.pattern->names, format, request.view};
     const bool is_stale = shard.hub.stale.has_any(feed.pattern, start.granted);
-    pattern_opening found = co_await shard.feeds.reads().open(feed, std::move(start));
+    pattern_opening found;
+    if (request.full_search)
+        found = request.full_search->result().pattern;
+    else
+        found = co_await shard.feeds.reads().open(feed, std::move(start));
     found.notice.add_if(is_stale, omission::stale);
     co_return found;
+}
+
+boost::asio::awaitable<opened_read>
+search_and_open(exchange& client, subscribe_request request, wire_format format) {
+    for (;;) {
+        co_await search_one_slice(client.shard, client.rights, request, format);
+        if (request.full_search->is_done()) break;
+        if (client.http->has_client_left())
+            throw problem(
+                kind::invalid_request, "the client closed the connection before the response"
+            );
+        reauthorize(client);
+    }
+    co_return co_await open_read(client.shard, client.rights, std::move(request), format);
 }
 
 } // namespace
@@ -156,6 +189,28 @@ admit_read(shard_services& shard, const access& rights, const subscribe_request&
     if (waits_for_mirror(shard, request)) co_await await_copy(shard.hub, request);
 }
 
+boost::asio::awaitable<void> search_one_slice(
+    shard_services& shard,
+    const access& rights,
+    const subscribe_request& request,
+    wire_format format
+) {
+    last_search& search = *request.full_search;
+    if (!search.has_begun()) {
+        co_await admit_read(shard, rights, request);
+        if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
+    }
+    const name_set_ptr granted =
+        request.pattern ? granted_streams(rights.allowed(), request) : nullptr;
+    co_await search.advance(shard, request, format, granted);
+}
+
+boost::asio::awaitable<opened_read>
+open_read(exchange& client, subscribe_request request, wire_format format) {
+    if (request.full_search) return search_and_open(client, std::move(request), format);
+    return open_read(client.shard, client.rights, std::move(request), format);
+}
+
 boost::asio::awaitable<opened_read> open_read(
     shard_services& shard, const access& rights, subscribe_request request, wire_format format
 ) {
@@ -164,7 +219,8 @@ boost::asio::awaitable<opened_read> open_read(
         co_await admit_read(shard, rights, request);
     else
         require_read_permission(rights, request);
-    if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
+    if (may_be_comparison(request.view) && !request.full_search)
+        co_await reject_comparisons(shard, rights, request);
     opened_read opened{std::move(request)};
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);

@@ -27,15 +27,23 @@ struct opened_read {
 granted_streams(const auth::grant_ptr& token, const subscribe_request& request);
 
 /// The read will miss no event that is published after this call. Throws store::error, or problem
-/// if the read is not permitted, or if the stream of a range or page does not exist.
+/// if the read is not permitted, or if the stream of a range or page does not exist. A
+/// `full_search` must be done.
 boost::asio::awaitable<opened_read> open_read(
     shard_services& shard, const access& rights, subscribe_request request, wire_format format
 );
 
-[[nodiscard]] inline auto
-open_read(exchange& client, subscribe_request request, wire_format format) {
-    return open_read(client.shard, client.rights, std::move(request), format);
-}
+/// The same for an HTTP request. It first completes a `full_search`, unless the client leaves.
+boost::asio::awaitable<opened_read>
+open_read(exchange& client, subscribe_request request, wire_format format);
+
+/// Advances the request's `full_search`. It throws like open_read().
+boost::asio::awaitable<void> search_one_slice(
+    shard_services& shard,
+    const access& rights,
+    const subscribe_request& request,
+    wire_format format
+);
 
 /// The permission checks of open_read(), for a caller that must refuse before it changes anything.
 void require_read_permission(const access& rights, const subscribe_request& request);

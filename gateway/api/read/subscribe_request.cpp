@@ -158,9 +158,7 @@ void parse_latest_through(const std::string& text, subscribe_request& into) {
 }
 
 void parse_epoch(const std::string& text, subscribe_request& into) {
-    if (!is_epoch(text))
-        throw problem(kind::invalid_parameter, "`epoch` must be 16 lowercase hexadecimal digits");
-    into.epoch = text;
+    into.epoch = read_epoch(text);
 }
 
 void parse_search(const std::string& text, subscribe_request& into) {
@@ -306,6 +304,19 @@ journal_position read_position(std::string_view name, std::string_view text) {
         "with a pattern, " + std::string{name} +
             " must be 0 or a position returned by the gateway, not a sequence number"
     );
+}
+
+std::string read_epoch(std::string text) {
+    if (is_epoch(text)) return text;
+    throw problem(kind::invalid_parameter, "`epoch` must be 16 lowercase hexadecimal digits");
+}
+
+void read_strictness(const parameters& query, subscribe_request& into) {
+    const bool has_cursor = into.start.kind == store::start_kind::consumer ||
+                            (into.start.kind == store::start_kind::after && into.start.value > 0);
+    const bool is_given = query.find("strict") != nullptr;
+    into.is_strict = is_given ? query.flag("strict") : has_cursor;
+    into.allows_missing_snapshot = is_given && !into.is_strict;
 }
 
 bool is_epoch(std::string_view text) noexcept {

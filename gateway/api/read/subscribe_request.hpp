@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,6 +22,7 @@
 namespace streamld::api {
 
 struct backward_limits;
+class last_search;
 
 struct pattern_request {
     name_pattern names;
@@ -45,6 +47,11 @@ struct subscribe_request {
     bool is_strict = false;                    // See open_request for these two.
     bool allows_lost_rows = false;
     bool waits_for_mirror = false; // Even if it is a range or a page.
+    bool includes_kept = false;    // See open_request.
+    // The client handles the notice `snapshot-trimmed`, so that is not a gap.
+    bool allows_missing_snapshot = false;
+    // Set if the search for `last` continues to its end; see last_search.hpp.
+    std::shared_ptr<last_search> full_search;
 
     /// The newest event that the client knows to exist, or 0.
     [[nodiscard]] store::offset_t known_head() const noexcept {
@@ -99,6 +106,12 @@ read_subscribe_request(std::string stream, const parameters& query, store::start
 
 /// Parses a pattern's position. `name` is the parameter or header, for the error message.
 [[nodiscard]] journal_position read_position(std::string_view name, std::string_view text);
+
+/// Returns `text` if it is an epoch.
+[[nodiscard]] std::string read_epoch(std::string text);
+
+/// Parses `strict`, whose default depends on the start option of `into`.
+void read_strictness(const parameters& query, subscribe_request& into);
 
 /// True for 16 lowercase hexadecimal digits.
 [[nodiscard]] bool is_epoch(std::string_view text) noexcept;

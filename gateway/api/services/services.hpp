@@ -7,6 +7,7 @@
 #include "api/services/open_connections.hpp"
 #include "api/services/settings.hpp"
 #include "api/services/shared_limits.hpp"
+#include "api/services/shared_searches.hpp"
 #include "api/services/store_sampler.hpp"
 #include "api/services/watched_streams.hpp"
 #include "auth/authenticator.hpp"
@@ -101,6 +102,7 @@ struct shard_services {
     read_queue writer_reads{shared.service_engine, turn, counters, hub.limits()};
     scan_scheduler scans;
     pattern_feeds feeds{hub, shared.journal};
+    shared_searches searches{hub};
     open_connections connections;
     live_readers readers{shared.last_reader_id};
     nursery sessions{turn, log::failed_jobs_of("app")};

@@ -24,7 +24,7 @@ constexpr std::string_view page_text = R"(<!doctype html>
 <h2>Try it</h2>
 <pre>
 # subscribe to the stream "orders"; leave it running
-curl -N '@/streams/orders/events?safe=true' -H 'Accept: text/event-stream'
+curl -N '@/streams/orders/events' -H 'Accept: text/event-stream'
 
 # publish an event, from another terminal
 curl '@/streams/orders/events' --json '{"id": 1}'

@@ -6,6 +6,8 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/read/gap_answer.hpp"
+#include "api/read/subscribe_request.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"
@@ -19,33 +21,42 @@ constexpr std::size_t body_bytes_max = 4096;
 
 } // namespace
 
-store::offset_t read_offset_body(std::string_view body) {
+offset_to_save read_offset_body(std::string_view body) {
     body = without_byte_order_mark(body);
     const auto check = store::check_json(body, store::json_depth_max);
     if (!check || !check.is_object)
         throw problem(kind::invalid_payload, "the body must be {\"offset\":<number>}");
+    constexpr auto form = "the body must have the field `offset`, and no other field than `epoch`";
     const auto members = read_members(body);
-    if (!members || members->size() != 1 || members->front().name != "offset")
-        throw problem(
-            kind::invalid_payload, "the body must be {\"offset\":<number>} with no other fields"
-        );
-    const auto offset = parse_offset(members->front().raw);
+    if (!members) throw problem(kind::invalid_payload, form);
+    std::optional<std::string_view> number;
+    std::string epoch;
+    for (const json_member& member : *members) {
+        if (member.name == "offset")
+            number = member.raw;
+        else if (member.name == "epoch")
+            epoch = read_epoch(string_value(member.raw).value_or(""));
+        else
+            throw problem(kind::invalid_payload, form);
+    }
+    if (!number) throw problem(kind::invalid_payload, form);
+    const auto offset = parse_offset(*number);
     if (!offset)
         throw problem(
             kind::invalid_cursor, "`offset` must be an integer from 0 to 9007199254740991"
         );
-    return *offset;
+    return {*offset, std::move(epoch)};
 }
 
 answer_t save_consumer(exchange& request) {
     request.rights.require_consumer(request.names[0], request.names[1]);
     refuse_conditions(request.request());
     co_await read_body(request, body_bytes_max);
-    const auto& body = request.http->body();
-    const auto offset = read_offset_body(body);
-    auto& engine = request.shared.engine;
-    const auto saved =
-        co_await engine.save_offset(request.names[0], request.names[1], offset, request.deadline());
+    const offset_to_save wanted = read_offset_body(request.http->body());
+    const offset_outcome outcome =
+        co_await save_offset(request.shard, request.names[0], request.names[1], wanted);
+    if (const auto* gap = std::get_if<read_signal>(&outcome)) co_return gap_response(*gap, false);
+    const auto& saved = std::get<store::save_outcome>(outcome);
 
     auto answer = json_answer(200);
     json_object(answer.body)

@@ -1,13 +1,13 @@
 #pragma once
 // The body of PUT /streams/{s}/consumers/{c}. Pure; any thread.
 
-#include "store/event.hpp"
+#include "api/read/saved_offsets.hpp"
 
 #include <string_view>
 
 namespace streamld::api {
 
-/// `{"offset":n}` and nothing else, n an integer literal. Throws problem.
-[[nodiscard]] store::offset_t read_offset_body(std::string_view body);
+/// Accepts `offset`, an integer literal, and optionally `epoch`. Throws problem.
+[[nodiscard]] offset_to_save read_offset_body(std::string_view body);
 
 } // namespace streamld::api

@@ -117,6 +117,8 @@ answer_t answer_replication(exchange& request) {
             kind::invalid_parameter,
             "`ref` must be 1 to 512 bytes of UTF-8 without control characters"
         );
+    for (subscribe_request& one : asked)
+        one.allows_missing_snapshot = ref != nullptr;
     shard_services& shard = request.shard;
     const std::string subprotocol = choose_subprotocol(request.request());
     auto connection = std::make_unique<net::websocket_connection>(shard.turn.loop());

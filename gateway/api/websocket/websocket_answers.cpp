@@ -21,7 +21,8 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
     const offset_t latest_through = found.latest_through.value_or(0);
     if (found.after < latest_through) answer.number("latestThrough", latest_through);
     found.notice.add_fields(answer);
-    answer.raw("ref", ref_json).close();
+    if (!ref_json.empty()) answer.raw("ref", ref_json);
+    answer.close();
     return text;
 }
 
@@ -47,7 +48,9 @@ std::string pattern_subscribed_answer(
     answer.text("@type", "Subscribed").text("match", pattern);
     if (!access.empty()) answer.text("access", access);
     notice.add_fields(answer);
-    answer.text("position", position_text(from)).raw("ref", ref_json).close();
+    answer.text("position", position_text(from));
+    if (!ref_json.empty()) answer.raw("ref", ref_json);
+    answer.close();
     return text;
 }
 

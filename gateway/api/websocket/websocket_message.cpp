@@ -34,7 +34,8 @@ constexpr std::string_view publish_members[] = {
     "ttl",
     "untilDisconnect",
     "tombstone"};
-constexpr std::string_view offset_members[] = {"stream", "consumer", "offset", "match", "position"};
+constexpr std::string_view offset_members[] = {
+    "stream", "consumer", "offset", "epoch", "match", "position"};
 constexpr std::string_view token_members[] = {"token"};
 
 constexpr std::string_view name_members[] = {"stream", "consumer", "key", "match"};
@@ -291,13 +292,18 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
 
 std::optional<store::pattern_consumer> websocket_message::to_pattern_consumer() const {
     if (!has_pattern() && !find("position")) return std::nullopt;
-    if (find("stream") || find("offset"))
+    if (find("stream") || find("offset") || find("epoch"))
         refuse(
             kind::invalid_parameter, type_, "takes either stream and offset, or match and position"
         );
     const parameters query({{"match", text("match")}});
     return store::pattern_consumer{
         read_name_pattern(query).text, text("consumer"), text("position")};
+}
+
+offset_to_save websocket_message::to_offset() const {
+    const auto epoch = optional_text("epoch");
+    return {offset("offset"), epoch ? read_epoch(*epoch) : std::string()};
 }
 
 store::append_request

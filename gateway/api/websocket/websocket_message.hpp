@@ -4,6 +4,7 @@
 // point into the message's text.
 
 #include "api/http/problem.hpp"
+#include "api/read/saved_offsets.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "api/websocket/linked_terms.hpp"
 #include "encoding/json_members.hpp"
@@ -74,6 +75,12 @@ public:
     [[nodiscard]] bool is_until_disconnect() const;
     /// Empty for a SaveOffset of a single stream.
     [[nodiscard]] std::optional<store::pattern_consumer> to_pattern_consumer() const;
+    [[nodiscard]] offset_to_save to_offset() const;
+
+    /// True if the client has sent this Publish while earlier ones to its stream were unanswered.
+    /// The field's name begins with `@`, so that version 0.4.0 ignores it in a rolling upgrade.
+    [[nodiscard]] bool is_pipelined() const noexcept { return find("@pipelined") == "true"; }
+
     /// A name or key; absent is an error.
     [[nodiscard]] std::string text(std::string_view name) const;
     [[nodiscard]] store::offset_t offset(std::string_view name) const;

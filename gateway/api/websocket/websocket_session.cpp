@@ -18,7 +18,6 @@
 #include <boost/asio/this_coro.hpp>
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 namespace streamld::api {
@@ -36,16 +35,6 @@ constexpr net::close_cause token_wanted{4401, ending::unauthorized};
 constexpr net::close_cause token_expired{4401, ending::expired};
 
 constexpr std::chrono::seconds token_patience{10};
-
-/// Closes are spread so that the clients do not return in one instant: 10 ms for each, within
-/// the drain time.
-std::chrono::milliseconds drain_delay(const shard_services& shard) {
-    thread_local std::minstd_rand random{std::random_device{}()};
-    const auto wanted = static_cast<std::int64_t>(shard.counters.connections()) * 10;
-    const std::int64_t most = std::min<std::int64_t>(wanted, shard.settings.drain.count() * 8 / 10);
-    std::uniform_int_distribution<std::int64_t> spread{0, std::max<std::int64_t>(most, 0)};
-    return std::chrono::milliseconds{spread(random)};
-}
 
 } // namespace
 
@@ -104,6 +93,8 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) 
         shard_.client_log.refused_message(who_.address, reason);
     shard_.client_log.ended(who_, why, last_positions_);
     subscriptions_.stop_all(why);
+    for (pending_search& search : searches_)
+        search.is_cancelled = true;
     if (lease_) lease_->release(); // A blocked publish must not delay the other keys.
     const bool is_cancelled = co_await jobs_.join_though_cancelled();
     lease_.reset();
@@ -119,14 +110,17 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) 
 // The handshake is answered, so a fault is told in a message.
 void websocket_session::begin(websocket_start start) {
     for (auto& result : start.subscriptions) {
-        if (const auto* rejection = std::get_if<problem>(&result)) {
-            shard_.client_log.refused_message(who_.address, rejection->log_reason());
-            send(rejection->to_message(url_ref_json_));
-        } else {
-            follow(std::get<opened_read>(std::move(result)), url_ref_json_);
-        }
+        if (const auto* rejection = std::get_if<problem>(&result))
+            reject(*rejection, url_ref_json_);
+        else
+            start_subscription(std::get<subscription_start>(std::move(result)), url_ref_json_);
     }
     if (start.has_store_failed) close_after_store_failure();
+}
+
+void websocket_session::reject(const problem& rejection, std::string_view ref_json) {
+    shard_.client_log.refused_message(who_.address, rejection.log_reason());
+    send(rejection.to_message(ref_json));
 }
 
 void websocket_session::close_after_store_failure() {
@@ -184,8 +178,9 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
         if (!has_memory) has_memory = co_await connection_->hold_memory(demand);
         if (!has_memory) co_return;
     }
-    // A client can always replace its token or end a subscription.
-    if (must_wait_for_revocations(rights_) && type != "Authenticate" && type != "Unsubscribe")
+    // A client can always replace its token or end a subscription. A publish waits in its pipeline.
+    if (must_wait_for_revocations(rights_) &&
+        (type == "SubscriptionRequest" || type == "SaveOffset"))
         co_await wait_for_revocations(shard_, rights_);
     if (type == "SubscriptionRequest") {
         subscribe_request asked = message.to_subscribe_request(*names_);
@@ -257,17 +252,56 @@ void websocket_session::end_subscription(const subscribe_request& named, ending 
         const subscription& source = entry.read.source();
         return source.is_pattern() == named.pattern.has_value() && source.name() == named.name();
     });
+    for (pending_search& search : searches_)
+        search.is_cancelled |=
+            search.is_pattern == named.pattern.has_value() && search.name == named.name();
 }
 
 boost::asio::awaitable<void>
 websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     require_read_permission(rights_, asked); // A refused request must not end the earlier one.
     end_subscription(asked, ending::replaced);
-    if (subscriptions_.entries().size() >= shard_.settings.subscriptions_per_connection_max)
+    if (subscriptions_.entries().size() + searches_.size() >=
+        shard_.settings.subscriptions_per_connection_max)
         throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
     const wire_format how = format();
-    opened_read opened = co_await open_read(shard_, rights_, std::move(asked), how);
-    follow(std::move(opened), ref_json);
+    asked.allows_missing_snapshot = !ref_json.empty();
+    subscription_start start = co_await open_subscription(shard_, rights_, std::move(asked), how);
+    start_subscription(std::move(start), ref_json);
+}
+
+void websocket_session::start_subscription(subscription_start start, const std::string& ref_json) {
+    const auto* const searching = std::get_if<subscribe_request>(&start);
+    if (searching == nullptr) return follow(std::get<opened_read>(std::move(start)), ref_json);
+    searches_.push_front({searching->name(), searching->pattern.has_value()});
+    jobs_.spawn("websocket search", finish_search(std::move(start), ref_json, searches_.begin()));
+}
+
+boost::asio::awaitable<void> websocket_session::finish_search(
+    subscription_start start, std::string ref_json, std::list<pending_search>::iterator entry
+) {
+    std::optional<problem> fault;
+    const wire_format how = format();
+    try {
+        while (std::holds_alternative<subscribe_request>(start) && !entry->is_cancelled) {
+            subscribe_request request = std::get<subscribe_request>(std::move(start));
+            start = co_await open_subscription(shard_, rights_, std::move(request), how);
+        }
+        // The client may have sent another token meanwhile.
+        if (!entry->is_cancelled)
+            require_read_permission(rights_, std::get<opened_read>(start).request);
+    } catch (const problem& refused) {
+        fault = refused;
+    } catch (const store::error& refused) {
+        fault.emplace(refused);
+    }
+    const bool is_cancelled = entry->is_cancelled || rights_.why_ended();
+    searches_.erase(entry);
+    if (is_cancelled) co_return;
+    if (fault)
+        reject(*fault, ref_json);
+    else
+        follow(std::get<opened_read>(std::move(start)), ref_json);
 }
 
 wire_format websocket_session::format() const noexcept {
@@ -277,14 +311,16 @@ wire_format websocket_session::format() const noexcept {
 void websocket_session::follow(opened_read opened, const std::string& ref_json) {
     if (const auto gap = opened.gap()) return send(signal_json(*gap, false, ref_json));
     const std::string& name = opened.request.name();
-    if (!ref_json.empty() && opened.request.pattern)
+    // StreamLD's binding has no confirmation, so a client without a ref gets it only as a warning.
+    const bool is_table = opened.request.latest_through.has_value();
+    const bool is_confirmed = !ref_json.empty() || opened.notice().has(omission::rows_lost) ||
+                              (is_table && opened.notice().has(omission::stale));
+    if (is_confirmed && opened.request.pattern)
         send(pattern_subscribed_answer(
             name, opened.pattern.from, opened.notice(), rights_.fingerprint_for(name), ref_json
         ));
-    else if (!ref_json.empty())
+    else if (is_confirmed)
         send(subscribed_answer(name, opened.stream, ref_json));
-    else if (!opened.request.allows_lost_rows)
-        opened.stream.notice = {}; // This client is not told, so it needs a gap for a later loss.
     auto output = std::make_unique<websocket_sink>(*connection_, ref_json, is_jsonld_);
     if (opened.notice().has(omission::stale))
         output->signal(opened.signal_at_start(signal_kind::stale));
@@ -304,8 +340,8 @@ void websocket_session::unsubscribe(const websocket_message& message) {
 boost::asio::awaitable<void> websocket_session::save_offset(const websocket_message& message) {
     refuse_on_replica(shard_);
     message.check_members();
-    const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
     if (auto named = message.to_pattern_consumer()) {
+        const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
         rights_.require(auth::right::subscribe, named->pattern);
         rights_.require_consumer(named->pattern, named->consumer);
         const auto stored = co_await save_position(shard_, *named, deadline);
@@ -318,24 +354,35 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
     rights_.require(auth::right::subscribe, stream);
     const std::string consumer = message.text("consumer");
     rights_.require_consumer(stream, consumer);
-    const store::offset_t offset = message.offset("offset");
-    const store::save_outcome saved =
-        co_await shard_.shared.engine.save_offset(stream, consumer, offset, deadline);
-    if (!message.ref_json().empty())
-        send(offset_saved_answer(stream, consumer, saved, message.ref_json()));
+    const offset_to_save wanted = message.to_offset();
+    const offset_outcome outcome = co_await api::save_offset(shard_, stream, consumer, wanted);
+    const std::string_view ref_json = message.ref_json();
+    if (const auto* gap = std::get_if<read_signal>(&outcome))
+        send(signal_json(*gap, false, ref_json));
+    else if (!ref_json.empty())
+        send(offset_saved_answer(stream, consumer, std::get<store::save_outcome>(outcome), ref_json)
+        );
 }
 
 boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
     store::append_request request =
         message.to_append_request(*names_, shard_.settings.payload_bytes_max);
-    meter_publish(shard_, rights_, client_);
     const bool is_leased = message.is_until_disconnect();
     std::string ref_json{message.ref_json()};
-    while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max ||
-           (is_leased && !tie_to_connection(request))) {
-        publish_done_ = std::make_unique<wakeup>(shard_.turn);
-        co_await publish_done_->wait();
+    if (!publish_order_) publish_order_ = std::make_unique<publish_order>();
+    request.pipeline = publish_order_->begin(request.stream, message.is_pipelined());
+    try {
         if (must_wait_for_revocations(rights_)) co_await wait_for_revocations(shard_, rights_);
+        meter_publish(shard_, rights_, client_);
+        while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max ||
+               (is_leased && !tie_to_connection(request))) {
+            publish_done_ = std::make_unique<wakeup>(shard_.turn);
+            co_await publish_done_->wait();
+            if (must_wait_for_revocations(rights_)) co_await wait_for_revocations(shard_, rights_);
+        }
+    } catch (const problem& refused) {
+        publish_order_->fail(request.stream, request.pipeline, refused.which());
+        throw;
     }
     ++publishes_under_way_;
     jobs_.spawn(
@@ -363,6 +410,7 @@ boost::asio::awaitable<void> websocket_session::publish(
     store::append_request request, std::string ref_json, memory_charge memory
 ) {
     const std::string stream = request.stream;
+    const store::pipeline_place place = request.pipeline;
     const bool closes = request.closes;
     const bool is_leased = request.lease_owner != 0;
     std::optional<std::string> key;
@@ -388,6 +436,9 @@ boost::asio::awaitable<void> websocket_session::publish(
         shard_.counters.publishes_rejected.add();
         shard_.client_log.refused_message(who_.address, fault->log_reason(), stream);
         send(fault->to_message(ref_json));
+        publish_order_->fail(stream, place, fault->which());
+    } else {
+        publish_order_->finish(stream);
     }
     memory.release();
     --publishes_under_way_;
@@ -427,7 +478,7 @@ void websocket_session::look(watchdog::clock::time_point now) {
         connection_->start_close(try_again_later, "the connection's keys may have expired");
     if (now >= heartbeat_at_) beat(now);
     if (!shard_.shared.is_draining.load(std::memory_order_relaxed)) return;
-    if (!close_at_) close_at_ = now + drain_delay(shard_);
+    if (!close_at_) close_at_ = now + drain_delay(shard_, shard_.settings.drain * 8 / 10);
     if (now >= *close_at_)
         connection_->start_close(service_restart, "the gateway is shutting down");
 }

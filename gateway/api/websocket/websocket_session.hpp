@@ -5,6 +5,7 @@
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscription_set.hpp"
+#include "api/websocket/publish_order.hpp"
 #include "api/websocket/websocket_message.hpp"
 #include "api/websocket/websocket_start.hpp"
 #include "base/nursery.hpp"
@@ -14,6 +15,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,6 +56,13 @@ public:
     static boost::asio::awaitable<void> run(std::unique_ptr<websocket_session> session);
 
 private:
+    /// A subscription whose search for `last` continues in a job.
+    struct pending_search {
+        std::string name;
+        bool is_pattern = false;
+        bool is_cancelled = false;
+    };
+
     boost::asio::awaitable<void> end(std::exception_ptr failure);
     void update_message_limit();
     [[nodiscard]] wire_format format() const noexcept;
@@ -61,6 +70,11 @@ private:
     boost::asio::awaitable<void> dispatch(const websocket_message& message);
     boost::asio::awaitable<void> subscribe(subscribe_request asked, std::string ref_json);
     boost::asio::awaitable<void> save_offset(const websocket_message& message);
+    void start_subscription(subscription_start start, const std::string& ref_json);
+    boost::asio::awaitable<void> finish_search(
+        subscription_start start, std::string ref_json, std::list<pending_search>::iterator entry
+    );
+    void reject(const problem& rejection, std::string_view ref_json);
     void follow(opened_read opened, const std::string& ref_json);
     void end_subscription(const subscribe_request& named, ending why);
     void subscription_ended(const subscription& ended, ending why);
@@ -88,7 +102,9 @@ private:
     std::string url_ref_json_;
     nursery jobs_;
     subscription_set subscriptions_;
-    std::vector<reader_place> last_positions_; // For the log.
+    std::list<pending_search> searches_;
+    std::unique_ptr<publish_order> publish_order_; // Null until the first publish.
+    std::vector<reader_place> last_positions_;     // For the log.
     std::size_t publishes_under_way_ = 0;
     std::unique_ptr<wakeup> publish_done_; // For a publish that waits until there are fewer.
     const bool is_jsonld_;

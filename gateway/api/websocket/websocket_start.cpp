@@ -1,6 +1,19 @@
 #include "api/websocket/websocket_start.hpp"
 
+#include "api/read/last_search.hpp"
+
 namespace streamld::api {
+
+boost::asio::awaitable<subscription_start> open_subscription(
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+) {
+    if (!request.full_search) search_to_end(request);
+    if (request.full_search) {
+        co_await search_one_slice(shard, rights, request, format);
+        if (!request.full_search->is_done()) co_return request;
+    }
+    co_return co_await open_read(shard, rights, std::move(request), format);
+}
 
 boost::asio::awaitable<websocket_start> open_subscriptions(
     shard_services& shard,
@@ -11,7 +24,8 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
     websocket_start start;
     for (subscribe_request& request : requests) {
         try {
-            opened_read opened = co_await open_read(shard, rights, std::move(request), format);
+            subscription_start opened =
+                co_await open_subscription(shard, rights, std::move(request), format);
             start.subscriptions.emplace_back(std::move(opened));
         } catch (const problem& rejection) {
             start.subscriptions.emplace_back(rejection);

@@ -75,6 +75,7 @@ void feed_block::add(
         filter.reset();
         add_signal(feed, from, item_kind::trimmed, piece);
         items_.back().omitted = lost;
+        items_.back().is_first_of_stream = entry.after == 0;
     }
     // These are set only for a matching event, because most feeds with a filter get none.
     std::optional<block_builder> builder;
@@ -110,7 +111,7 @@ void feed_block::add_event(
         const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
         bytes_.insert(begin + last, "id: " + position + '\n');
     }
-    items_.push_back({at.place, item_kind::event, {}, stream, bytes_.size()});
+    items_.push_back({at.place, item_kind::event, false, {}, stream, bytes_.size()});
 }
 
 void feed_block::add_signal(
@@ -137,7 +138,7 @@ void feed_block::add_signal(
         bytes_ += json;
         if (how == framing::line) bytes_ += '\n';
     }
-    items_.push_back({at.place, kind, {}, piece.entry.stream, bytes_.size()});
+    items_.push_back({at.place, kind, false, {}, piece.entry.stream, bytes_.size()});
 }
 
 void feed_block::finish() {

@@ -30,7 +30,8 @@ enum class item_kind : std::uint8_t { event, trimmed, deleted, ended };
 struct feed_item {
     journal_place place; // Of a reader that has got it.
     item_kind kind = item_kind::event;
-    store::omissions omitted; // The cause of item_kind::trimmed.
+    bool is_first_of_stream = false; // For item_kind::trimmed: no event of its stream precedes it.
+    store::omissions omitted;        // The cause of item_kind::trimmed.
     std::string stream;
     std::size_t end = 0; // Of its bytes, which begin where those of the one before end.
 };

@@ -39,6 +39,7 @@ struct pattern_start {
     bool is_table = false;
     name_set_ptr granted = {};
     std::optional<search_cursor> search = {}; // Continues the search for `last`.
+    store::deadline_t stop_search_at = store::deadline_t::max();
 };
 
 /// Where a subscription to a pattern begins.
@@ -48,6 +49,7 @@ struct pattern_opening {
     journal_place head; // A reader has caught up when it gets here.
     store::verdict verdict = store::verdict::resolvable;
     read_notice notice;
+    bool is_resumed = false; // The reader may have received events before.
 };
 
 struct catch_up_options {

@@ -30,18 +30,23 @@ void start_at_oldest(opening& found, offset_t wanted_after) noexcept {
     found.after = std::max(found.bounds.horizon, wanted_after);
 }
 
+/// The kept events of a compacted stream are its table as of the horizon.
+void start_at_kept(opening& found) noexcept {
+    if (found.bounds.floor() == found.bounds.horizon) return;
+    found.after = found.bounds.floor();
+    found.wanted_after = store::offset_max;
+    found.latest_through = found.bounds.horizon;
+    found.notice.add_if(true, omission::trimmed);
+}
+
 store::reader_state
 reader_at_start(const opening& found, const open_request& request, const hub_limits& limits) {
     const cursor start = cursor_at(found);
     store::reader_state reader = start.state(request.epoch, request.allows_lost_rows);
     if (!has_fixed_end(request.kind)) return reader;
-    // A batch of CloudEvents has no `oldestAvailable`, so its clients rely on the gap.
-    const bool is_cloud_page = request.kind == read_kind::page && request.format.is_cloud_event() &&
-                               !start.is_among_latest() && found.after > 0;
     // A page does not wait for a mirror, where a valid cursor can be ahead.
     const bool is_ahead = std::max(found.after, reader.latest_through) > found.bounds.head;
-    reader.may_skip = is_ahead ? !request.is_strict || limits.mirrored.has(request.stream)
-                               : !request.is_strict && !is_cloud_page;
+    reader.may_skip = !request.is_strict || (is_ahead && limits.mirrored.has(request.stream));
     return reader;
 }
 
@@ -95,6 +100,7 @@ boost::asio::awaitable<void> locate_start(hub& owner, opening& found, const open
         found.bounds = co_await owner.reads.bounds(request.stream);
         if (kind == start_kind::live) found.after = found.bounds.head;
         if (kind == start_kind::oldest) start_at_oldest(found, 0);
+        if (request.includes_kept) start_at_kept(found);
     } else if (kind == start_kind::last && request.key.empty()) {
         found.bounds = co_await owner.reads.bounds(request.stream);
         start_at_oldest(found, std::max<offset_t>(found.bounds.head - request.start.value, 0));

@@ -22,6 +22,7 @@ struct open_request {
     read_size page_size = {};
     bool is_strict = false;        // A range or page gets a gap instead of skipping trimmed events.
     bool allows_lost_rows = false; // The reader resumes a table that it knows to be partial.
+    bool includes_kept = false;    // A range from the oldest event begins with the kept events.
 };
 
 /// Where a subscription begins, or the gap that prevents it.

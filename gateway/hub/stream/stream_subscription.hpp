@@ -16,6 +16,8 @@ public:
 
     [[nodiscard]] bool is_pattern() const noexcept override { return false; }
 
+    [[nodiscard]] bool is_abandoned() const noexcept override { return tail_->bounds.is_abandoned; }
+
     [[nodiscard]] const std::string& name() const noexcept override { return tail_->stream(); }
 
     [[nodiscard]] reader_place place() const override { return {name(), scanned()}; }

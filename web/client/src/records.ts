@@ -62,6 +62,7 @@ export interface SaveOffset {
   readonly match?: string;
   readonly consumer: string;
   readonly offset?: number;
+  readonly epoch?: string;
   readonly position?: string;
   readonly ref?: string | number;
 }
@@ -166,7 +167,7 @@ export interface Subscribed {
   readonly search?: string;
   readonly snapshotTrimmed?: boolean;
   readonly access?: string;
-  readonly ref: string | number;
+  readonly ref?: string | number;
 }
 
 export interface CaughtUp {

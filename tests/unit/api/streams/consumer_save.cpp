@@ -25,8 +25,8 @@ std::string slug_of(std::string_view body) {
 BOOST_AUTO_TEST_SUITE(api_streams_consumer_save)
 
 BOOST_AUTO_TEST_CASE(the_body_is_one_integer_literal) {
-    BOOST_TEST(read_offset_body("{\"offset\":10}") == 10);
-    BOOST_TEST(read_offset_body(" { \"offset\" : 0 } ") == 0);
+    BOOST_TEST(read_offset_body("{\"offset\":10}").offset == 10);
+    BOOST_TEST(read_offset_body(" { \"offset\" : 0 } ").offset == 0);
 }
 
 BOOST_AUTO_TEST_CASE(other_numbers_are_no_cursors) {
