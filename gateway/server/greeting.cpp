@@ -70,10 +70,10 @@ std::string greeting(const greeting_facts& facts) {
     out << "publish:   " << curl << token << "--json '{\"hello\":\"world\"}' " << url
         << "/streams/demo/events\n"
         << "subscribe: " << curl << token << "-N -H 'Accept: text/event-stream' '" << url
-        << "/streams/demo/events?after=0&safe=true'\n";
+        << "/streams/demo/events?after=0'\n";
     if (!needs_socket)
         out << "WebSocket: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
-            << "/replication?stream=demo&after=0&ref=demo'\n";
+            << "/replication?stream=demo&after=0'\n";
     out << "\n";
     return out.str();
 }

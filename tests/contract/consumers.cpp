@@ -23,6 +23,19 @@ CONTRACT_CASE(saved_offset_only_rises) {
     BOOST_TEST(store.read_all("a", 10).events.front().offset == 11);
 }
 
+CONTRACT_CASE(offset_with_an_epoch_is_saved_only_in_that_epoch) {
+    store.publish_many("a", 20);
+    const std::string epoch = store.read_all("a", 0).bounds.epoch;
+    const auto save = [&](const std::string& stream, offset_t offset, const std::string& in) {
+        return store.loop.await(store.engine().save_offset(stream, "c", offset, in_time(), in));
+    };
+
+    BOOST_TEST(save("a", 5, epoch).advanced);
+    BOOST_TEST(fails_with(errc::precondition, [&] { save("a", 9, "0123456789abcdef"); }));
+    BOOST_TEST(fails_with(errc::precondition, [&] { save("missing", 0, epoch); }));
+    BOOST_TEST(store.get_offset("a", "c") == 5);
+}
+
 CONTRACT_CASE(saves_at_once_end_at_the_highest) {
     store.publish_many("a", 20);
     auto save = [&](offset_t offset) -> boost::asio::awaitable<void> {

@@ -202,7 +202,7 @@ export const messages = {
         "head",
         value(
           "Offset",
-          "With `safe=true` or `gap=event`: in the first `position` event, and again if compaction overtakes a `from=latest` reader. A client that reaches this sequence number has caught up.",
+          "In the first `position` event, and again if compaction overtakes a `from=latest` reader. A client that reaches this sequence number has caught up.",
         ),
       ],
       "latestThrough",

@@ -24,12 +24,12 @@ test("a publish that is queued behind one that times out fails too", async (t) =
     await socket.ask({ "@type": "Unsubscribe", stream: "none" });
     await gateway.advance(6);
     const second = send(socket, "s", 2);
-    const other = send(socket, "other", 1);
     await socket.ask({ "@type": "Unsubscribe", stream: "none" });
     assert.equal(outcome(await advanceUntil(gateway, first, 5)), "store-unavailable");
     await lock.run("COMMIT;");
 
-    assert.deepEqual([outcome(await second), outcome(await other)], ["store-unavailable", "Published"]);
+    assert.equal(outcome(await second), "store-unavailable");
+    assert.equal(outcome(await send(socket, "other", 1, { "@pipelined": true })), "Published");
     assert.equal(outcome(await send(socket, "s", 3, { "@pipelined": true })), "store-unavailable");
     await Promise.all([1, 2, 3].map((n) => send(socket, "s", n, { "@pipelined": n > 1 })));
   });
