@@ -1,6 +1,7 @@
 // A store that is put back to an earlier state.
 
 import { at, call, subscriptionCount } from "./http.mjs";
+import { succeeds } from "./mirrors.mjs";
 import { psqlOk } from "./postgres.mjs";
 import { quoted, sqliteOk } from "./process.mjs";
 import { publishBySql } from "./sql_publisher.mjs";
@@ -43,6 +44,22 @@ export async function keepCopy(gateway) {
   const copy = `${gateway.path}.copy`;
   await sqliteOk(gateway.path, `VACUUM INTO ${quoted(copy)};`);
   return () => sqliteOk(gateway.path, `.restore ${copy}`);
+}
+
+/** Resolves to a function that restores the whole store while its gateway runs. */
+export async function backUpStore({ engine, store, path }, name) {
+  if (engine === "sqlite") {
+    await succeeds("backup", store, `${path}.${name}`);
+    return () => succeeds("restore", store, `${path}.${name}`, "--discard");
+  }
+  const tables = (await psqlOk(store, "SELECT tablename FROM pg_tables WHERE schemaname = 'streamld'")).split("\n");
+  const copy = tables.map((table) => `CREATE TABLE ${name}.${table} AS TABLE streamld.${table};`);
+  const load = tables.map((table) => `DELETE FROM streamld.${table}; INSERT INTO streamld.${table} OVERRIDING SYSTEM VALUE TABLE ${name}.${table};`);
+  await psqlOk(store, `BEGIN ISOLATION LEVEL REPEATABLE READ; CREATE SCHEMA ${name}; ${copy.join("")} COMMIT;`);
+  return async () => {
+    await psqlOk(store, `BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL deadlock_timeout = '1min'; ${load.join("")} COMMIT;`);
+    await succeeds("restore", store);
+  };
 }
 
 /** Each begins behind event 10 and resolves, once it is connected, to a promise of what it hears next. */

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { captureTools } from "../../../support/capture.mjs";
 import { at, call, fill, streamInfo } from "../../../support/http.mjs";
-import { succeeds } from "../../../support/mirrors.mjs";
-import { psqlOk } from "../../../support/postgres.mjs";
+import { backUpStore } from "../../../support/restore.mjs";
 import { until } from "../../../support/wait.mjs";
 import { filters, Model } from "./model.mjs";
 
@@ -13,22 +12,6 @@ async function send(gateway, method, path, options) {
   const answer = await call(gateway, method, path, options);
   assert.ok(answer.status < 300, `${method} ${path}: ${answer.text}`);
   return answer;
-}
-
-/** Resolves to a function that restores the whole store while its gateway runs. */
-async function backUpStore({ engine, store, path }, name) {
-  if (engine === "sqlite") {
-    await succeeds("backup", store, `${path}.${name}`);
-    return () => succeeds("restore", store, `${path}.${name}`, "--discard");
-  }
-  const tables = (await psqlOk(store, "SELECT tablename FROM pg_tables WHERE schemaname = 'streamld'")).split("\n");
-  const copy = tables.map((table) => `CREATE TABLE ${name}.${table} AS TABLE streamld.${table};`);
-  const load = tables.map((table) => `DELETE FROM streamld.${table}; INSERT INTO streamld.${table} OVERRIDING SYSTEM VALUE TABLE ${name}.${table};`);
-  await psqlOk(store, `BEGIN ISOLATION LEVEL REPEATABLE READ; CREATE SCHEMA ${name}; ${copy.join("")} COMMIT;`);
-  return async () => {
-    await psqlOk(store, `BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL deadlock_timeout = '1min'; ${load.join("")} COMMIT;`);
-    await succeeds("restore", store);
-  };
 }
 
 export class World {
