@@ -1,13 +1,24 @@
 #include "cli/client/event_request.hpp"
 
 #include "base/percent_encoding.hpp"
+#include "http_client/json_body.hpp"
+#include "store/capture/plan.hpp"
+#include "store/open_store.hpp"
 
+#include <boost/json/serialize.hpp>
+
+#include <chrono>
 #include <string>
 #include <utility>
 
 namespace streamld::app {
 
 namespace {
+
+constexpr const char* view_option_names[] = {"key", "key-prefix", "where", "conflate"};
+
+// The gateway sends nothing while it searches for the last matching events.
+constexpr std::chrono::minutes search_silence_max{10};
 
 constexpr std::string_view event_options_help =
     "  --last N         start with the last N events\n"
@@ -22,6 +33,13 @@ constexpr std::string_view event_options_help =
     "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
     "                   per event) or payload (only the payload) (default: text)\n"
     "  --json           the same as --format json\n";
+
+/// The store can locate the last events only of one stream, or of one key in it.
+bool needs_search(const invocation& call) {
+    const bool has_several_keys = call.has("key") && call.values.at("key").size() > 1;
+    return call.has("last") &&
+           (call.has("match") || call.has("where") || call.has("key-prefix") || has_several_keys);
+}
 
 } // namespace
 
@@ -54,7 +72,33 @@ request_events(const invocation& call, bool is_first, query_parameters others) {
     http_client::request asked;
     asked.path = is_pattern ? "/events" : stream_path(call.operands.front(), "/events");
     asked.path += query_of(others);
+    if (is_first && needs_search(call)) asked.silence_max = search_silence_max;
     return asked;
+}
+
+std::string command_line_of(const invocation& call) {
+    const auto word = [](const std::string& text) {
+        return text.empty() ? " ''" : ' ' + store::shell_argument(text);
+    };
+    std::string line =
+        "streamld " + std::string(call.definition.name) + word(call.operands.front());
+    for (const auto& [name, values] : call.values) {
+        // With --store, these two options belong to the private gateway, which ends with the
+        // command.
+        if (call.has("store") && (name == "url" || name == "token-file")) continue;
+        if (values.empty()) line += " --" + name;
+        for (const std::string& value : values)
+            line +=
+                " --" + name + word(name == "store" ? store::printable_store_url(value) : value);
+    }
+    return line;
+}
+
+std::optional<boost::json::object> gap_in(const http_client::response& answer) {
+    constexpr int gap_status = 409;
+    if (answer.status != gap_status) return std::nullopt;
+    auto body = http_client::object_in(answer);
+    return body && (*body)["@type"] == "GapSignal" ? body : std::nullopt;
 }
 
 std::int64_t fetch_saved_offset(http_client::connection& gateway, const invocation& call) {
@@ -72,6 +116,11 @@ std::int64_t trimmed_through(const boost::json::object& bounds) {
 std::string lost_events_message(std::int64_t after, std::int64_t through) {
     return "events " + std::to_string(after + 1) + " to " + std::to_string(through) +
            " were deleted before they could be read";
+}
+
+std::string abandoned_message(std::string_view stream) {
+    return boost::json::serialize(boost::json::string_view(stream)) +
+           " was abandoned by its publisher, so it may be incomplete";
 }
 
 std::string

@@ -5,12 +5,11 @@
 #include "cli/client/command.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace streamld::app {
-
-inline constexpr const char* view_option_names[] = {"key", "key-prefix", "where", "conflate"};
 
 /// Adds the STREAM operand and the options that select and format events. The command's own help
 /// must end with its description of --after.
@@ -21,6 +20,12 @@ inline constexpr const char* view_option_names[] = {"key", "key-prefix", "where"
 [[nodiscard]] http_client::request
 request_events(const invocation& call, bool is_first, query_parameters others);
 
+/// The shell command for this invocation of `read` or `tail`. It contains no token or password.
+[[nodiscard]] std::string command_line_of(const invocation& call);
+
+/// The GapSignal with which the gateway has refused a read, if any.
+[[nodiscard]] std::optional<boost::json::object> gap_in(const http_client::response& answer);
+
 /// Fetches the saved offset of the consumer that --consumer names.
 [[nodiscard]] std::int64_t
 fetch_saved_offset(http_client::connection& gateway, const invocation& call);
@@ -30,6 +35,8 @@ fetch_saved_offset(http_client::connection& gateway, const invocation& call);
 
 /// Reports that the events after `after`, up to and including `through`, were deleted.
 [[nodiscard]] std::string lost_events_message(std::int64_t after, std::int64_t through);
+
+[[nodiscard]] std::string abandoned_message(std::string_view stream);
 
 /// Reports that `cursor` is greater than the stream's head.
 [[nodiscard]] std::string

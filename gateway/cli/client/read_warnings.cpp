@@ -37,22 +37,13 @@ bool has_reason(const http_client::response& head, std::string_view reason) {
     return false;
 }
 
-void warn_if_abandoned(const boost::json::object& stream) {
-    if (!stream.contains("reason")) return;
-    std::cerr << "streamld: " << stream.at("stream")
-              << " was abandoned by its publisher, so it may be incomplete\n";
-}
-
 read_warnings::read_warnings(const invocation& call, const http_client::target& gateway)
     : is_pattern_(call.has("match")), is_table_(call.has("latest")),
       subject_((is_pattern_ ? "a stream of " : "") + call.operands.front()), gateway_(gateway) {}
 
-bool read_warnings::accept(const http_client::response& head) {
-    search_ = head.header("streamld-search");
-    if (!search_.empty()) return false;
+void read_warnings::add_reasons(const http_client::response& head) {
     for (std::string_view rest = head.header(reasons_header); !rest.empty();)
         warn(subject_, take_until(rest, ','));
-    return true;
 }
 
 void read_warnings::explain_gap(std::string_view stream, std::int64_t after) {
@@ -60,7 +51,7 @@ void read_warnings::explain_gap(std::string_view stream, std::int64_t after) {
     --lookups_left_;
     http_client::request page;
     page.method = "HEAD";
-    page.path = stream_path(stream, "/events?limit=1&after=") + std::to_string(after);
+    page.path = stream_path(stream, "/events?limit=1&strict=false&after=") + std::to_string(after);
     page.is_stopped = &is_stop_wanted;
     try {
         const http_client::response head = gateway_.send(page);

@@ -16,16 +16,12 @@ namespace streamld::app {
 /// True if the response says that the read is incomplete for this reason.
 [[nodiscard]] bool has_reason(const http_client::response& head, std::string_view reason);
 
-/// Warns if a stream's status or its StreamEnded signal says that it was abandoned.
-void warn_if_abandoned(const boost::json::object& stream);
-
 class read_warnings {
 public:
     read_warnings(const invocation& call, const http_client::target& gateway);
 
-    /// Warns of the reasons in a response's headers. Returns false instead if the gateway has not
-    /// finished its search, so that the request must be repeated with search().
-    [[nodiscard]] bool accept(const http_client::response& head);
+    /// Warns of the reasons in a response's headers.
+    void add_reasons(const http_client::response& head);
 
     /// Asks the gateway why the events after a cursor are missing, because a gap does not
     /// distinguish a trim from compaction. It can be called while another response is open.
@@ -34,10 +30,7 @@ public:
     /// Reports a change in either direction.
     void set_stale(bool is_stale);
 
-    /// The values of the parameters `search` and `allowLostRows`. They are empty until the gateway
-    /// calls for them, because earlier releases reject these parameters.
-    [[nodiscard]] const std::string& search() const noexcept { return search_; }
-
+    /// The value of the parameter `allowLostRows`, which is empty until the gateway reports a loss.
     [[nodiscard]] std::string allow_lost_rows() const;
 
 private:
@@ -48,7 +41,6 @@ private:
     std::string subject_;
     http_client::connection gateway_;
     std::set<std::string> reported_;
-    std::string search_;
     int lookups_left_ = 100; // A pattern can have a gap in each of very many streams.
 };
 

@@ -34,7 +34,8 @@ bool retry::is_worth_it(const std::exception& fault) const {
     if (broken == nullptr) return false;
     const bool was_there =
         broken->why() == http_client::trouble::cut || broken->why() == http_client::trouble::silent;
-    return was_there || has_succeeded_;
+    // A gateway that is restarting first breaks the connection, and is then unreachable.
+    return was_there || has_succeeded_ || failing_since_.has_value();
 }
 
 bool retry::waits_after(const std::exception& fault) {

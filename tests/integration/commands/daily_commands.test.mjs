@@ -208,15 +208,6 @@ describe("tail", () => {
     assert.match(tail.stderr, /retrying/);
   });
 
-  test("says what was deleted before it could read it", async (t) => {
-    await fill(gateway, "gaps", 10, 6);
-    const tail = start(t, "tail", "gaps", "--after", "2", "--limit", "4", "--json");
-
-    assert.deepEqual(await within(tail.exited, "the end"), { code: 0, signal: null });
-    assert.match(tail.stderr, /events 3 to 6 were deleted .* continuing with event 7/);
-    assert.equal(JSON.parse(await tail.lines.next("the first")).sequence, 7);
-  });
-
   test("ends when nobody reads its output any more", async (t) => {
     await fill(gateway, "quiet", 1);
     const tail = await startTail(t, "quiet");

@@ -76,12 +76,12 @@ describe("the commands", () => {
     await allSay(/no longer stale.*\[stale\]/s);
   });
 
-  test("warn of an abandoned stream", async () => {
+  test("report an abandoned stream, which fails unless it is part of a pattern", async () => {
     await publish(gateway, "job", 1);
     await call(gateway, "PUT", at("job", "/lease?ttl=1"));
     for (const line of ["tail job", "read job", "read job* --match"]) {
       const { code, stderr } = await run(line);
-      assert.deepEqual([code, stderr], [0, 'streamld: "job" was abandoned by its publisher, so it may be incomplete\n'], line);
+      assert.deepEqual([code, stderr], [line.includes("--match") ? 0 : 1, 'streamld: "job" was abandoned by its publisher, so it may be incomplete\n'], line);
     }
   });
 

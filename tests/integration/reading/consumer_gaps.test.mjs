@@ -90,7 +90,9 @@ describe("a gap after a consumer's offset", () => {
   test("is reported by tail without the events that the consumer has handled", async () => {
     await trimmedStream("tail");
 
-    assert.deepEqual(await run("tail", "tail", "--consumer", "slow", "--limit", "2"), [0, [7, 8], lost(3, 6)]);
+    const [code, printed, stderr] = await run("tail", "tail", "--consumer", "slow", "--limit", "2");
+    assert.deepEqual([code, printed], [1, []]);
+    assert.match(stderr, /^streamld: events 3 to 6 were deleted .*\n {2}streamld tail tail --after 6 --json --limit 2 --url \S+\n$/);
   });
 
   test("is reported by tail without the events from before it started", async (t) => {
@@ -114,7 +116,7 @@ describe("a gap after a consumer's offset", () => {
 
     const { code, stderr } = await runToEnd(["tail", "live", "--limit", "1", "--url", `http://127.0.0.1:${proxy.address().port}`]);
 
-    assert.equal(code, 0, stderr);
-    assert.ok(stderr.endsWith(lost(9, 11)), stderr);
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /events 9 to 11 were deleted/);
   });
 });

@@ -39,13 +39,12 @@ const command = (name) => async (to, request, seen) => {
 
 const common = {
   continuesSearch: true,
-  continuesAfterGap: true,
   lacksEpoch: true,
   accepts: ({ start, filter }) => start !== "snapshot" && filter !== "removals",
 };
 
 /** @type {import("./readers.mjs").Reader[]} */
 export const commandReaders = [
-  { name: "streamld read", read: command("read"), ...common },
+  { name: "streamld read", read: command("read"), continuesAfterGap: true, ...common },
   { name: "streamld tail", read: command("tail"), follows: true, startsSilently: true, ...common },
 ];
