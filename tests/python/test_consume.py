@@ -1,5 +1,5 @@
 from case import ClientCase, payloads
-from servers import forward, html_page
+from servers import html_page
 
 
 class Consume(ClientCase):
@@ -14,6 +14,19 @@ class Consume(ClientCase):
         events = self.client.consume(self.stream, "worker", follow=False)
         self.assertEqual([self.offset() for _ in events], [0, 1, 2, 3])
         self.assertEqual(self.offset(), 4)
+
+    def test_each_event_costs_one_request(self):
+        proxy = self.proxy()
+        events = self.connect(proxy).consume(self.stream, "worker", follow=False)
+        counts = [proxy.request_count for _ in events]
+        self.assertEqual([count - counts[0] for count in counts], [0, 1, 2, 3])
+
+    def test_an_offset_of_another_epoch_is_not_saved(self):
+        epoch = self.client.subscribe(self.stream).epoch
+        self.assertEqual(self.client.save_offset(self.stream, "worker", 1, epoch=epoch), 1)
+        with self.fails_with("gap") as caught:
+            self.client.save_offset(self.stream, "worker", 2, epoch="0123456789abcdef")
+        self.assertEqual((caught.exception.gap.reason, self.offset()), ("epoch", 1))
 
     def test_save_every_also_saves_at_the_end_of_a_page(self):
         events = self.client.consume(self.stream, "worker", follow=False, save_every=3)
@@ -56,7 +69,7 @@ class Consume(ClientCase):
         proxy = self.proxy()
         with self.fails_with("gap"), self.connect(proxy).consume(self.stream, "worker") as events:
             next(events)
-            proxy.faults = [forward, html_page(502)]
+            proxy.faults = [html_page(502)]
             self.at_next_retry(restore)
             next(events)
         self.assertEqual(self.offset(), 0)

@@ -1,5 +1,6 @@
 import pickle
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 
@@ -108,6 +109,24 @@ class Subscribe(ClientCase):
         self.client.publish_each(self.stream, [{"n": 1}, *[0] * 110_000])
         events = self.client.subscribe(self.stream, last=2, where="/n=1", follow=False)
         self.assertEqual((payloads(events), events.incomplete), ([{"n": 1}], ()))
+
+    def test_a_search_may_take_longer_than_the_timeout(self):
+        def respond_late(handler):
+            time.sleep(1)  # The client's timeout uses real time.
+            forward(handler)
+
+        self.client.publish(self.stream, {"n": 1})
+        client = self.connect(self.proxy(respond_late), timeout=0.2, retry_for=0)
+        self.assertEqual(next(client.subscribe(self.stream, last=1, where="/n=1")).payload, {"n": 1})
+
+    def test_a_trimmed_snapshot_is_a_gap_unless_it_is_allowed(self):
+        self.client.publish(self.stream, "state", is_snapshot=True)
+        self.client.publish(self.stream, "change")
+        self.gateway.command("trim", self.stream, "--keep", "1", "--yes")
+        with self.fails_with("gap"):
+            self.client.subscribe(self.stream, from_="snapshot")
+        events = self.client.subscribe(self.stream, from_="snapshot", allow_missing_snapshot=True, follow=False)
+        self.assertEqual((payloads(events), events.snapshot_trimmed), (["change"], True))
 
     def test_the_start_survives_an_outage_longer_than_retry_for(self):
         self.client.publish(self.stream, "old")

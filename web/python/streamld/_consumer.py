@@ -4,27 +4,12 @@ from ._errors import GapError, StreamldError
 from ._reader import Reader
 from ._records import Event
 from ._session import Operation, Session, logger
-from ._wire import encode_json, events_path, path_of, read_response
-
-
-def check_epoch(session: Session, stream: str, epoch: str) -> Operation[None]:
-    """Raises GapError if the stream has another epoch."""
-    path = events_path(stream, {"epoch": epoch, "last": 0, "limit": 1})
-    try:
-        yield from session.get(path, "events")
-    except StreamldError as error:
-        if error.code != "unknown-stream":
-            raise
-        # Only a long-poll reports a deletion as a gap, but an empty one is too slow for every check.
-        yield from session.get(path + "&wait=0", "events")
+from ._wire import encode_json, path_of, read_response
 
 
 def try_save(session: Session, stream: str, consumer: str, offset: int, epoch: str | None) -> Operation[int]:
-    """Checks the epoch in every attempt, because a restore is most likely while the gateway is unreachable."""
-    if epoch is not None:
-        yield from check_epoch(session, stream, epoch)
-    path = path_of("streams", stream, "consumers", consumer)
-    response = yield from session.send("PUT", path, encode_json({"offset": offset}))
+    body = {"offset": offset} if epoch is None else {"offset": offset, "epoch": epoch}
+    response = yield from session.send("PUT", path_of("streams", stream, "consumers", consumer), encode_json(body))
     return int(read_response(response, "offset")["offset"])
 
 

@@ -17,6 +17,7 @@ from ._wire import JsonObject, encode_key, events_path, read_event, read_reasons
 
 PAGE_EVENTS_MAX = 1000
 WAIT_SECONDS_MAX = 20  # Below the idle timeout of common proxies.
+SEARCH_SECONDS_MAX = 600  # The gateway sends nothing while it searches for the last matching events.
 
 
 def find_table_end(events: Iterable[Event], page_end: int) -> int:
@@ -27,6 +28,13 @@ def find_table_end(events: Iterable[Event], page_end: int) -> int:
             return event.sequence - 1
         keys.add(event.key)
     return page_end
+
+
+def needs_search(parameters: JsonObject) -> bool:
+    """The store can locate the last events of a stream or of one key. Any other filter needs a search."""
+    keys = parameters.get("key")
+    has_several_keys = isinstance(keys, list) and len(keys) > 1
+    return bool(parameters.get("last") and (parameters.get("where") or parameters.get("key-prefix") or has_several_keys))
 
 
 @lru_cache(maxsize=1000)  # Each name is reported once.
@@ -103,8 +111,6 @@ class Reader:
     def _fetch(self, cursor: JsonObject, wait: int) -> Operation[None]:
         parameters = {**cursor, **self._filters, "epoch": self.epoch, "wait": wait, "limit": PAGE_EVENTS_MAX}
         page = yield from self._get_page(parameters, wait)
-        while "search" in page:
-            page = yield from self._get_page({**parameters, "search": page["search"]}, wait)
         self._events = deque(map(read_event, page.pop("events")))
         self.epoch = page.get("epoch", self.epoch)
         self.position = page["after"]
@@ -117,7 +123,8 @@ class Reader:
 
     def _get_page(self, parameters: JsonObject, wait: int) -> Operation[JsonObject]:
         path = events_path(self.stream, parameters)
-        return self._session.retry(lambda: self._session.get(path, "events", wait), forever=wait > 0)
+        silence = SEARCH_SECONDS_MAX if needs_search(parameters) else wait
+        return self._session.retry(lambda: self._session.get(path, "events", silence), forever=wait > 0)
 
     def _update_reasons(self, reported: list[str]) -> None:
         """A loss is reported only once but lasts, whereas each page says whether the stream is stale."""
@@ -160,7 +167,7 @@ class ReaderState:
 
     @property
     def snapshot_trimmed(self) -> bool:
-        """True if the subscription asked for a snapshot, but starts without one because it was trimmed."""
+        """True if the snapshot was trimmed, and `allow_missing_snapshot` let the subscription start without it."""
         return "snapshot-trimmed" in self.incomplete
 
 
@@ -180,6 +187,7 @@ def subscribe(
     removals: bool = False,
     latest_through: int | None = None,
     allow_lost_rows: bool = False,
+    allow_missing_snapshot: bool = False,
 ) -> Reader:
     """Iterates over a stream's events, and resumes after failures. By default, it delivers only new events."""
     keys, prefix = encode_key(key), encode_key(key_prefix)
@@ -188,6 +196,8 @@ def subscribe(
     if isinstance(since, datetime):
         since = since.astimezone(timezone.utc).isoformat(timespec="milliseconds")
     start: JsonObject = {"after": after, "last": last, "since": since, "from": from_}
+    if from_ == "snapshot" and allow_missing_snapshot:
+        start["strict"] = "false"
     if latest_through is not None:
         start.update(latestThrough=latest_through, allowLostRows=allow_lost_rows)
     removals = removals or from_ == "latest" or latest_through is not None
