@@ -26,12 +26,12 @@ test("the curl recipes print what the page shows", async (t) => {
     await until(() => /event 4: order 104/.test(page.output("worker")), "the new event");
   });
 
-  await t.test("the worker exits with status 3 at a trimmed event and at a new epoch", async () => {
+  await t.test("the worker exits with status 3 at a trimmed event and after a deletion", async () => {
     const runWorker = (consumer) => page.shell(`bash worker.sh orders ${consumer} || echo "status $?"`);
     await page.stop("worker");
     await page.shell(`curl -f -X DELETE $STREAMLD_URL/streams/orders; streamld publish orders '{"id":105}'`);
 
     assert.match(await runWorker("late"), /"reason":"trimmed"\}\s+status 3\n$/);
-    assert.match(await runWorker("audit"), /"reason":"epoch"\}\s+status 3\n$/);
+    assert.match(await runWorker("audit"), /"reason":"trimmed"\}\s+status 3\n$/);
   });
 });

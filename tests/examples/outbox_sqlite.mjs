@@ -52,7 +52,7 @@ function placeOrder(customer, total) {
   });
 }
 
-/** A read without `wait` skips trimmed events, so the reader must check for a gap. */
+/** The read has `strict=false`, because only the transaction knows the position at which to check for a gap. */
 function requireNoGap(page, position, epoch) {
   if ((epoch && page.epoch !== epoch) || page.after > page.head) {
     throw new Error("gap: the stream was deleted or restored; rebuild the revenue table");
@@ -63,7 +63,7 @@ function requireNoGap(page, position, epoch) {
 
 /** Processes the next page of events, and returns how many there were. */
 async function countRevenue() {
-  const response = await fetch(`${gateway}/streams/orders/events?after=${findProgress.get().position}`);
+  const response = await fetch(`${gateway}/streams/orders/events?after=${findProgress.get().position}&strict=false`);
   if (!response.ok) throw new Error(`HTTP ${response.status}: ${await response.text()}`);
   const page = await response.json();
   inTransaction(() => {

@@ -37,7 +37,7 @@ def read_progress() -> tuple[int, str]:
 
 
 def require_no_gap(page: dict, position: int, epoch: str) -> None:
-    """A read without `wait` skips trimmed events, so the reader must check for a gap."""
+    """The read has `strict=false`, because only the transaction knows the position at which to check for a gap."""
     if (epoch and page["epoch"] != epoch) or page["after"] > page["head"]:
         sys.exit("gap: the stream was deleted or restored; rebuild the revenue table")
     trimmed = page.get("oldestAvailable", page["head"] + 1) - 1
@@ -48,7 +48,7 @@ def require_no_gap(page: dict, position: int, epoch: str) -> None:
 def count_revenue() -> int:
     """Processes the next page of events, and returns how many there were."""
     position, _ = read_progress()
-    with urlopen(f"{gateway}/streams/orders/events?after={position}") as response:
+    with urlopen(f"{gateway}/streams/orders/events?after={position}&strict=false") as response:
         page = json.load(response)
     with db:
         db.execute("BEGIN IMMEDIATE")

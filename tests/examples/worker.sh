@@ -24,17 +24,13 @@ call() {
   esac
 }
 
+# The gateway refuses the offset if the epoch has changed, for example by a restore.
 save_offset() {
-  call -X PUT -d "{\"offset\":$1}" "$url/consumers/$consumer"
+  call -X PUT -d "{\"offset\":$1,\"epoch\":\"$epoch\"}" "$url/consumers/$consumer"
 }
 
-epoch_file=$stream.$consumer.epoch
-if [ ! -s "$epoch_file" ]; then
-  call "$url"
-  jq -r .epoch "$response" >"$epoch_file"
-fi
-epoch=$(cat "$epoch_file")
-
+call "$url"
+epoch=$(jq -r .epoch "$response")
 save_offset 0
 cursor=$(jq .offset "$response")
 echo "starting after event $cursor"
@@ -44,9 +40,14 @@ until [ "$closed" = true ]; do
   call "$url/events?after=$cursor&epoch=$epoch&wait=30"
   cursor=$(jq .next "$response")
   closed=$(jq .closed "$response")
+  reason=$(jq -r .reason "$response")
   mapfile -t events < <(jq -c '.events[]' "$response")
   for event in "${events[@]}"; do
     process "$event"
     save_offset "$(jq .sequence <<<"$event")"
   done
 done
+if [ "$reason" = abandoned ]; then
+  echo "$stream was abandoned by its publisher" >&2
+  exit 1
+fi
