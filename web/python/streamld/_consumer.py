@@ -4,11 +4,11 @@ from ._errors import GapError, StreamldError
 from ._reader import Reader
 from ._records import Event
 from ._session import Operation, Session, logger
-from ._wire import encode_json, path_of, read_response
+from ._wire import JsonObject, encode_json, path_of, read_response
 
 
 def try_save(session: Session, stream: str, consumer: str, offset: int, epoch: str | None) -> Operation[int]:
-    body = {"offset": offset} if epoch is None else {"offset": offset, "epoch": epoch}
+    body: JsonObject = {"offset": offset} if epoch is None else {"offset": offset, "epoch": epoch}
     response = yield from session.send("PUT", path_of("streams", stream, "consumers", consumer), encode_json(body))
     return int(read_response(response, "offset")["offset"])
 

@@ -34,7 +34,8 @@ def needs_search(parameters: JsonObject) -> bool:
     """The store can locate the last events of a stream or of one key. Any other filter needs a search."""
     keys = parameters.get("key")
     has_several_keys = isinstance(keys, list) and len(keys) > 1
-    return bool(parameters.get("last") and (parameters.get("where") or parameters.get("key-prefix") or has_several_keys))
+    has_filter = parameters.get("where") or parameters.get("key-prefix") or has_several_keys
+    return bool(parameters.get("last") and has_filter)
 
 
 @lru_cache(maxsize=1000)  # Each name is reported once.
