@@ -81,7 +81,11 @@ describe("the commands", () => {
     await call(gateway, "PUT", at("job", "/lease?ttl=1"));
     for (const line of ["tail job", "read job", "read job* --match"]) {
       const { code, stderr } = await run(line);
-      assert.deepEqual([code, stderr], [line.includes("--match") ? 0 : 1, 'streamld: "job" was abandoned by its publisher, so it may be incomplete\n'], line);
+      assert.deepEqual(
+        [code, stderr],
+        [line.includes("--match") ? 0 : 1, 'streamld: "job" was abandoned by its publisher, so it may be incomplete\n'],
+        line,
+      );
     }
   });
 

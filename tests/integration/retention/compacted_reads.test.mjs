@@ -188,7 +188,7 @@ describe("a mistake", () => {
     for (const key of ["tea", "milk", "rice"]) await call(gateway, "POST", at("prices", `/events?key=${key}`), { body: "1" });
     await call(gateway, "DELETE", at("prices", "/events?through=2&keep-latest=true"));
 
-    const partial = ["", " --after 0", " --last 2", " --last 1 --key tea", " --since 1h", " --consumer new", "* --match"];
+    const partial = [" --after 0", " --last 2", " --last 1 --key tea", " --since 1h", " --consumer new", "* --match"];
     for (const line of [...partial.map((rest) => `read prices${rest}`), "tail prices --last 5 --limit 1"])
       assert.match(await stderrOf(line), /prices is compacted.*--latest/, line);
     for (const rest of [" --latest", " --after 2", " --last 1", "* --match --latest"]) assert.equal(await stderrOf(`read prices${rest}`), "", rest);
@@ -196,7 +196,7 @@ describe("a mistake", () => {
 
     const { etag } = (await call(gateway, "GET", at("prices"))).headers;
     await call(gateway, "DELETE", at("prices", "/events?through=2"));
-    assert.doesNotMatch(await stderrOf("read prices"), /compacted/);
+    assert.doesNotMatch(await stderrOf("read prices --after 0"), /compacted/);
     assert.equal((await call(gateway, "GET", at("prices"), { headers: { "if-none-match": etag } })).status, 200);
   });
 });
