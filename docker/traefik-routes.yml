@@ -12,7 +12,10 @@ http:
       middlewares: [streamld-headers]
       service: streamld
     streamld-sse:
-      rule: Host(`events.example`) && Method(`GET`) && HeaderRegexp(`Accept`, `text/event-stream`)
+      # Unlike EventSource, fetch() sends Sec-Fetch-Mode without Cache-Control. It needs the error status.
+      rule: >-
+        Host(`events.example`) && Method(`GET`) && HeaderRegexp(`Accept`, `text/event-stream`)
+        && (!HeaderRegexp(`Sec-Fetch-Mode`, `.`) || HeaderRegexp(`Cache-Control`, `.`))
       tls: {}
       middlewares: [streamld-headers, streamld-errors]
       service: streamld

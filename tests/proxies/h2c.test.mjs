@@ -6,7 +6,7 @@
 // Caddy and HAProxy with HTTP/2 to the gateway, configured as in the manual. manual.test.mjs checks WebSocket and forwarding.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { assertSequences, at, call, publish } from "../support/http.mjs";
@@ -16,6 +16,7 @@ import { EventStream } from "../support/sse.mjs";
 import { fillLong } from "../support/stalled_range.mjs";
 import { pipeInto, reachesHead } from "../support/upload.mjs";
 import { until, within } from "../support/wait.mjs";
+import { hidesAborts } from "./support/aborts.mjs";
 
 function connect(t, site) {
   const client = openClient(site);
@@ -74,13 +75,6 @@ const checks = {
   },
 };
 
-/** Version 2.6 of both proxies hides an abort, whichever protocol the upstream uses. HAProxy does so only for HTTP/2 clients. */
-function hidesAborts(program, curlVersion) {
-  const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` };
-  const banner = execFileSync(program, [program === "caddy" ? "version" : "-v"], { encoding: "utf8", env });
-  return /\d+\.\d+/.exec(banner)[0] === "2.6" && (program === "caddy" || curlVersion === "--http2");
-}
-
 /** Deletes a stream while curl downloads it, and returns the exit status of curl. */
 async function abortDownload(t, { base, gateway }, curlVersion) {
   await fillLong(gateway, "aborted");
@@ -100,7 +94,7 @@ for (const program of h2cPrograms) {
     for (const version of ["--http1.1", "--http2"]) {
       await suite.test(`curl ${version} notices an aborted response, except where the manual says that it cannot`, async (t) => {
         const status = await abortDownload(t, site, version);
-        assert.equal(status === 0, hidesAborts(program, version), `curl exited with status ${status}`);
+        assert.equal(status === 0, hidesAborts(program, version === "--http2"), `curl exited with status ${status}`);
       });
     }
   });

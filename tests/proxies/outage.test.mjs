@@ -31,7 +31,7 @@ function subscribe(url) {
   window.readers ??= [];
   for (const withCredentials of [false, true]) {
     const reader = { origin: location.origin, withCredentials, payloads: [], errors: 0, isClosed: false };
-    const source = new EventSource(`${url}?after=0&safe=true`, { withCredentials });
+    const source = new EventSource(`${url}?after=0`, { withCredentials });
     source.onmessage = ({ data }) => {
       reader.payloads.push(JSON.parse(data).event.payload);
       reader.errors = 0;
@@ -58,14 +58,23 @@ async function assertReceived(pages, expected) {
   for (const { payloads } of readers) assert.deepEqual(payloads, expected);
 }
 
-/** Only a subscription may get status 200, and no cache may keep that response. */
+/** Only a subscription that does not come from fetch() may get an event stream, and no cache may keep that response. */
 async function checkOutageResponses(url) {
   const request = async (accept, ...options) => (await run("curl", ["-sik", "-H", `Accept: ${accept}`, ...options, url])).stdout;
   const both = "text/event-stream, application/json";
   // The POST has no body, because a proxy may reset an upload that it does not read, and curl then prints nothing.
-  const [subscription, ...others] = await Promise.all([request(both), request("application/json"), request(both, "-X", "POST")]);
+  const [subscription, ...others] = await Promise.all([
+    request(both),
+    request("application/json"),
+    request(both, "-X", "POST"),
+    request(both, "-H", "Sec-Fetch-Mode: cors"),
+  ]);
   assert.match(subscription, /^HTTP\/2 200.*cache-control: no-store/s);
-  for (const response of others) assert.match(response, /^HTTP\/2 50[234]/);
+  for (const response of others) {
+    assert.match(response, /^HTTP\/2 50[234]/);
+    // fetch-event-source ignores the status, and checks only the content type.
+    assert.doesNotMatch(response, /^content-type: text\/event-stream/m);
+  }
 }
 
 describe("EventSource resumes on the same and on another origin", { concurrency: 4 }, () => {
