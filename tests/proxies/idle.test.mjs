@@ -51,7 +51,7 @@ describe("an idle stream outlives the proxy's time-out", { concurrency: true }, 
         await pause(idle_ms);
         await publish(gateway, stream, { n: 1 });
 
-        assert.equal((await reader.message()).lastEventId, "1", "the event stream is the one that was opened");
+        assert.equal((await reader.message()).frame.cursor, 1, "the event stream is the one that was opened");
         assert.equal((await client.frame(stream)).cursor, 1, "so is the WebSocket");
         assert.ok(reader.comments >= 2, `${reader.comments} comments`);
         t.diagnostic(`both alive after ${idle_ms / 1000} s`);

@@ -11,7 +11,7 @@ export class Reader {
     this.source = new EventSource(url);
     this.source.onopen = () => (this.opened += 1);
     this.source.onerror = () => (this.lost += 1);
-    this.source.onmessage = (event) => this.numbers.push(Number(event.lastEventId));
+    this.source.onmessage = (event) => this.numbers.push(JSON.parse(event.data).cursor);
   }
 
   get isOpen() {
