@@ -1,5 +1,6 @@
 // A range of events as NDJSON, in constant memory. It ends at the head that the request found.
 
+#include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/compression.hpp"
 #include "api/http_reads/page.hpp"
@@ -65,6 +66,7 @@ answer_t answer_ndjson(exchange& request) {
         head.set("Link", next_pattern_link(request.query, next, format));
         lines = std::make_unique<pattern_ndjson_sink>(out);
     } else {
+        set_exposed(request, head, "StreamLD-Epoch", opened.stream.bounds.epoch);
         lines = std::make_unique<ndjson_sink>(out, limit);
     }
     if (request.is_head) co_return head;

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedGateway } from "../../support/gateway.mjs";
-import { assertProblem, at, call, fill, publish, publishBatch } from "../../support/http.mjs";
+import { assertProblem, at, call, fill, publish, publishBatch, streamInfo } from "../../support/http.mjs";
 import { saveOffset } from "../../support/retention.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { capturedTable } from "../../support/staleness.mjs";
@@ -95,6 +95,7 @@ describe("a reader without options", () => {
       const received = items.filter(({ event }) => event).map(({ event }) => event.sequence);
       assert.deepEqual(received, sequences, JSON.stringify(request));
       assert.equal(response.headers["streamld-incomplete"], request.after ? undefined : "trimmed");
+      assert.equal(response.headers["streamld-epoch"], (await streamInfo(gateway, "stock")).epoch);
     }
   });
 
