@@ -109,7 +109,7 @@ describe("daily work", () => {
     await fill(gateway, "orders", 1000);
     const page = await open(t, linkTo(gateway, "orders", "/range"));
     await page.getByText("1,000", { exact: true }).first().waitFor();
-    await page.route(/\/events\?$/, async (route) => {
+    await page.route(/\/events\?after=0&/, async (route) => {
       await call(gateway, "DELETE", at("orders", "/events?through=400"));
       await route.continue();
     });
@@ -119,6 +119,17 @@ describe("daily work", () => {
 
     assert.equal((await download).suggestedFilename(), "orders-401-1000.ndjson");
     await page.getByText(/Downloaded events 401 to 1,000.*may be incomplete.*trimmed/).waitFor();
+  });
+
+  test("a download from a trimmed event starts at the oldest one, and says so", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "orders", 10, 4);
+    const page = await open(t, linkTo(gateway, "orders", "/range"));
+    await page.getByLabel("From").fill("3");
+
+    await page.getByRole("button", { name: "Download" }).click();
+
+    await page.getByText(/Downloaded events 5 to 10.*may be incomplete.*trimmed/).waitFor();
   });
 
   test("a compacted stream is downloaded as its current rows, and a range says that it lacks them", async (t) => {
@@ -144,7 +155,7 @@ describe("daily work", () => {
     await fill(gateway, "orders", 1000);
     const page = await open(t, linkTo(gateway, "orders", "/range"));
     await page.getByText("1,000", { exact: true }).first().waitFor();
-    await page.route(/\/events\?$/, (route) => route.continue({ url: `${route.request().url()}limit=10` }));
+    await page.route(/\/events\?after=0&/, (route) => route.continue({ url: `${route.request().url()}&limit=10` }));
 
     await page.getByRole("button", { name: "Download" }).click();
 

@@ -87,6 +87,7 @@ async function readRows(
 ): Promise<Page> {
   const options = queryOf({
     ...start,
+    strict: false, // The tail shows a trim itself, and notices a restore by the epoch.
     limit: search ? most : limit,
     key: key || undefined,
     keyPrefix,

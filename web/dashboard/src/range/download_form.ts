@@ -144,7 +144,8 @@ async function startOf(from: PlaceField): Promise<object> {
   const place = parsePlace(from.input.value);
   if (place && "time" in place) return { since: new Date(place.time * 1000).toISOString() };
   const sequence = await from.read(0);
-  return sequence > 0 ? { after: sequence - 1 } : {};
+  // Without `after`, the range would begin with the rows that compaction has kept.
+  return { after: Math.max(sequence - 1, 0), strict: false };
 }
 
 function save(stream: string, download: DescribedDownload, outcome: Outcome): void {
