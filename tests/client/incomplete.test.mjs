@@ -67,7 +67,10 @@ describe("incomplete reads", () => {
     await fill(gateway, "overtaken", 2000);
     const client = connectWithChange(t, () => trim("overtaken", 1500));
 
-    assert.deepEqual((await client.read("overtaken", { limit: 2000 })).incomplete, ["trimmed"]);
+    const events = await client.read("overtaken", { limit: 2000 });
+
+    assertSequences(events, 1501, 2000);
+    assert.deepEqual(events.incomplete, ["trimmed"]);
   });
 
   it("a read starts over if the stream is replaced between its pages", async (t) => {

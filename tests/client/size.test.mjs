@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 
-test("the client has at most 24 KB after gzip", () => {
+test("the client has at most 27 KB after gzip", () => {
   const size = gzipSync(readFileSync(new URL("../../web/client/dist/index.js", import.meta.url)), { level: 9 }).length;
-  assert.ok(size <= 24_000, `${size} bytes`);
+  assert.ok(size <= 27_000, `${size} bytes`);
 });

@@ -29,14 +29,17 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties = `
-  addresses allowance authorOf begunAt canFallBack canRenew canShare canSkip couldMiss currentForWrite delayMs
-  endsPresence enterAgain feeds forUpload forgetNames forgetPresence gatherSoon handOut hasBacklog hasReceived
-  identified intercept interrupt isAccepted isAnswered isAvailable isBehind isDownloading isEmpty isExact isLoggedOut
-  isMerged isRefused isSerial isSetAside isTooLarge lacksEpoch lastTransport mayBeBlocked mayLoadInBulk meetGap
-  newerThan nextRef nextStart oldestPayload onAlive onFault onLoad onMessage onReady onToken openAll openFeeds
-  openQueued permits progress readers refusals refuseLargest rejectBefore renewPresence replacesLinks requests
-  resetIfDone restart retryAfter retryLater sentWith setToken skipBacklog subject subscriptions supersede tellInTurn
-  tokenCalls topic trackCompleteness upstream usesHttp waitForStart wasAccepted workerName`;
+  addresses allowance areAll authorOf begunAt bridge canFallBack canRenew canShare canSkip couldMiss credit
+  currentForWrite delayMs deliver deliveries delivery discard endsPresence enterAgain epochOf failures feeds finish
+  follow forget forgetNames forgetPresence forUpload gatherSoon handlesGaps handOut hasBacklog hasLostRows hasReceived
+  identified intercept interrupt isAccepted isAnswered isAvailable isBehind isDelayed isDownloading isDue isEmpty
+  isExact isFull isHeld isIdle isInLoop isLoggedOut isMerged isRefused isSerial isSetAside isTooLarge lacksEpoch
+  lastTransport mayBeBlocked mayLoadInBulk meetGap mustWait newerThan nextBatch nextRef nextStart oldestPayload
+  onAlive onFault onLive onLoad onMessage onReady onToken openAll openFeeds openQueued permits place probe progress
+  ranges readers refusals refuse refuseLargest refuseOffset rejectBefore renewal renewPresence reopen replacesLinks
+  requests resetIfDone restart retryAfter retryLater saveInEpoch sentWith settle setToken skipBacklog staleness stall
+  subject subscriptions supersede tellInTurn tokenCalls topic trackCompleteness unanswered upstream usesHttp
+  waitForStart wasAccepted workerName`;
 
 /** Terser's choice of names compresses better than that of esbuild, which saves about 4% after gzip. */
 async function shrink(path) {
@@ -44,7 +47,7 @@ async function shrink(path) {
   const { code, map } = await minify(readFileSync(path, "utf8"), {
     module: true,
     ecma: 2020,
-    compress: { inline: 1, sequences: false },
+    compress: { inline: 1, passes: 2, sequences: false },
     mangle: { properties: { regex, builtins: true } },
     sourceMap: { content: readFileSync(`${path}.map`, "utf8"), url: "index.js.map" },
   });

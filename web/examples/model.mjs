@@ -33,5 +33,8 @@ for await (const { sequence, payload } of questions) {
     await client.publish(answer, word, { idempotencyKey: `word-${++count}` });
   }
   await client.closeStream(answer);
-  await client.saveOffset("questions", "model", sequence);
+  // After a restore, the offset is outdated. The subscription reports that gap too, and continues.
+  await client.saveOffset("questions", "model", sequence).catch((error) => {
+    if (error.code !== "gap") throw error;
+  });
 }

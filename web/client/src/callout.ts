@@ -1,5 +1,3 @@
-import type { Gap, SubscribeOptions } from "./types.js";
-
 export interface Deferred<Value> {
   readonly promise: Promise<Value>;
   readonly resolve: (value: Value) => void;
@@ -25,12 +23,6 @@ export function callOut<Value>(listener: ((value: Value) => void) | undefined, v
       throw error;
     });
   }
-}
-
-/** Calls `onGap`. If the program has neither that nor a gap policy, logs a warning so that the gap does not go unnoticed. */
-export function reportGap(options: Pick<SubscribeOptions, "gap" | "onGap">, gap: Gap): void {
-  if (options.onGap || options.gap) callOut(options.onGap, gap);
-  else console.warn("streamld: events may be missing; set onGap or gap to handle this gap:", gap);
 }
 
 let reported: unknown;

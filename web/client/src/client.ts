@@ -1,6 +1,7 @@
 import { callOut } from "./callout.js";
 import type { Connection } from "./connection/connection.js";
 import type { Author, Token } from "./credentials.js";
+import { Deliveries } from "./deliveries.js";
 import { StreamldError, userChanged } from "./errors.js";
 import { judgeFailure } from "./failures.js";
 import { type Ask, Http } from "./http.js";
@@ -57,6 +58,7 @@ export function createClient<Streams extends object = AnyStreams>(
 class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   readonly renewalListeners = new Set<() => void>();
   readonly tokenListeners = new Set<(change: TokenChange) => void>();
+  readonly deliveries = new Deliveries();
   generation = 0;
   readonly #settings: Settings;
   readonly #connections: ConnectionSet;
@@ -107,7 +109,7 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   }
 
   read(stream: string, options: ReadOptions = {}): Promise<ReadResult> {
-    return this.#ask([stream], (http) => readEvents(http, stream, options));
+    return this.#ask([stream], (http) => readEvents(http, stream, options, this.deliveries));
   }
 
   readMatching<Payload = unknown>(match: string, options: PatternReadOptions = {}) {
@@ -200,9 +202,25 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     return this.#ask([], listRules);
   }
 
-  async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
+  saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
+    return this.saveInEpoch(
+      stream,
+      consumer,
+      offset,
+      this.deliveries.epochOf(stream, consumer, offset),
+    );
+  }
+
+  /** The shared worker calls this with the epoch that a tab has chosen. */
+  async saveInEpoch(stream: string, consumer: string, offset: number, epoch: string | undefined) {
     this.#requireUrl();
-    const request = { "@type": "SaveOffset", stream, consumer, offset } as const;
+    const request = {
+      "@type": "SaveOffset",
+      stream,
+      consumer,
+      offset,
+      ...(epoch && { epoch }),
+    } as const;
     const saved = (await this.#send(stream, request)) as OffsetSaved;
     return { offset: saved.offset, advanced: saved.advanced };
   }

@@ -6,6 +6,7 @@ import type { FailedBatch, Gap, PublishedBatch, StoredRange } from "./types.js";
  * - `closed`: the client was closed;
  * - `user-changed`: the user logged out or changed before a write was confirmed. It may have been stored;
  * - `gap`: the error is a GapError;
+ * - `abandoned`: a loop has reached the end of a stream that its writer did not finish;
  * - `unreachable`: a read, deletion, retention call or `publishEach` got no response. The client does not retry these;
  * - `http-` and a status, such as `http-413`: a proxy rejected the request.
  */
@@ -28,7 +29,10 @@ export class StreamldError extends Error {
   }
 }
 
-/** Ends a subscription whose gap policy is `stop`. `readMatching` rejects with it if `after` predates a restore. */
+/**
+ * Ends a subscription whose gap policy is `stop`, which is the default. `saveOffset` rejects with it if the event belongs
+ * to an earlier epoch, and `readMatching` if `after` predates a restore.
+ */
 export class GapError extends StreamldError {
   static override readonly name = "GapError";
   readonly gap: Gap;

@@ -5,9 +5,16 @@ import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event
 import { type Http, isFromProxy, readChunks, readRefusal } from "./http.js";
 import { addLosses, hasLostRows } from "./incomplete.js";
 import type { LinkEnd, LinkEvents } from "./link.js";
-import { fallbackMs, openingMs, openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
+import {
+  fallbackMs,
+  openingMs,
+  openingTimeout,
+  silenceMs,
+  silenceTimeout,
+  type TransferAllowance,
+} from "./timeouts.js";
 import { watchdog } from "./timers.js";
-import { viewOf } from "./view.js";
+import { isSparse, viewOf } from "./view.js";
 import {
   type Frame,
   type GapSignal,
@@ -24,10 +31,11 @@ export interface EventStreamsHost extends Omit<LinkEvents, "onReady"> {
   readonly canFallBack: boolean;
   /** The open responses of all connections of the client. */
   readonly openFeeds: Set<object>;
+  readonly allowance: TransferAllowance;
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
-interface PositionData extends Pick<Subscribed, "incomplete" | "search" | "snapshotTrimmed"> {
+interface PositionData extends Pick<Subscribed, "incomplete" | "snapshotTrimmed"> {
   readonly head?: number;
   /** Over several streams. */
   readonly heads?: Readonly<Record<string, number>>;
@@ -91,10 +99,28 @@ export class EventStreams {
     return [...this.#pool.feeds].some((feed) => feed.hasReceived);
   }
 
+  /**
+   * The gateway responds to a filtered `last` only after its search. That looks like a buffering proxy, so the wait is
+   * extended only if polling, which allows as much time, cannot take over.
+   */
+  get #awaitsSearch(): boolean {
+    const isSearch = ({ asked, isAccepted }: Followed) =>
+      !isAccepted && asked.last && (asked.match || isSparse(asked));
+    return (
+      !this.#host.canFallBack &&
+      [...this.#pool.feeds].some(({ streams }) => [...streams.values()].some(isSearch))
+    );
+  }
+
   /** All responses share one timeout, because a new one may have to wait for bandwidth or for a free connection. */
   #updateTimeout(hasProgress = false): void {
-    const firstBytesMs = this.#host.canFallBack ? fallbackMs : openingMs;
-    const timeoutMs = this.#pool.feeds.size && (this.#isReceiving ? silenceMs : firstBytesMs);
+    let timeoutMs = this.#host.canFallBack ? fallbackMs : openingMs;
+    if (this.#pool.feeds.size === 0) timeoutMs = 0;
+    else if (this.#isReceiving) timeoutMs = silenceMs;
+    else if (this.#awaitsSearch) {
+      timeoutMs = silenceMs + this.#host.allowance.total();
+      this.#host.onAlive(); // This timeout replaces the connection's.
+    }
     if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs || undefined);
     this.#timeoutMs = timeoutMs;
   }
@@ -123,7 +149,8 @@ export class EventStreams {
       else if (response.ok) await this.#read(feed, response);
       else await this.#refuse(feed, response);
     } catch (error) {
-      if (!signal.aborted) this.#lose({ reason: reasonOf(error) });
+      // The gateway aborts a response that is incomplete, and sends `retry:` first if it knows when to return.
+      if (!signal.aborted) this.#lose({ reason: reasonOf(error), retryAfter: feed.retryAfter });
     }
     this.#updateTimeout();
   }
@@ -147,7 +174,11 @@ export class EventStreams {
 
   async #read(feed: Feed, response: Response): Promise<void> {
     const parse = eventStreamParser();
-    feed.access = response.headers.get("StreamLD-Access") ?? "";
+    const { headers } = response;
+    feed.access = headers.get("StreamLD-Access") ?? "";
+    // The empty response of a temporary failure has no links. Chromium often discards its `retry:` with the abort.
+    if (!headers.has("Link") && headers.get("Content-Type")?.startsWith("text/event-stream"))
+      feed.retryAfter = 1000 + 9000 * Math.random();
     for await (const text of readChunks(response)) {
       if (feed.stop.signal.aborted) break;
       const blocks = parse(text);
@@ -213,7 +244,7 @@ export class EventStreams {
   #move(feed: Feed, id: string, data: PositionData): void {
     const isStart = [...feed.streams.values()].some(({ place }) => !place);
     feed.retryAfter = undefined;
-    if (isStart && feed.names.length > 1 && (data.search || addLosses(undefined, data))) {
+    if (isStart && feed.names.length > 1 && addLosses(undefined, data)) {
       this.#pool.split(feed);
       return;
     }
@@ -242,11 +273,11 @@ export class EventStreams {
   #accept(
     followed: Followed,
     { cursor: after, ...log }: Place,
-    { incomplete, search, snapshotTrimmed }: PositionData,
+    { incomplete, snapshotTrimmed }: PositionData,
   ): void {
     const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
-    const notice = { incomplete, search, snapshotTrimmed };
+    const notice = { incomplete, snapshotTrimmed, head: followed.head };
     followed.hasLostRows = hasLostRows(notice);
     this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...notice, ...log }, 0);
     if (followed.stale) this.#tellStale(followed);

@@ -98,7 +98,14 @@ export class HttpLink implements Link {
     try {
       const response = await answer;
       if (!response.ok) {
-        this.#tell(await readRefusal(response, ref), 0);
+        const isGap =
+          !isPublish &&
+          response.status === 409 &&
+          response.headers.get("Content-Type") === "application/json";
+        this.#tell(
+          isGap ? { ...(await response.json()), ref } : await readRefusal(response, ref),
+          0,
+        );
         return;
       }
       const told = {
@@ -130,7 +137,14 @@ export class HttpLink implements Link {
     });
   }
 
-  #saveOffset({ stream = "", match, consumer, offset, position }: SaveOffset): Promise<Response> {
+  #saveOffset({
+    stream = "",
+    match,
+    consumer,
+    offset,
+    epoch,
+    position,
+  }: SaveOffset): Promise<Response> {
     const { addresses } = this.#http;
     const url =
       match === undefined
@@ -138,7 +152,7 @@ export class HttpLink implements Link {
         : `${addresses.base}consumers/${encodeURIComponent(consumer)}?${queryOf({ match })}`;
     return this.#http.send(url, {
       method: "PUT",
-      body: JSON.stringify({ offset, position }),
+      body: JSON.stringify({ offset, epoch, position }),
       signal: this.#over.signal,
     });
   }

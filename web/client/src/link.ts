@@ -5,7 +5,8 @@ import type { ClientMessage, Refusal, ServerMessage } from "./wire.js";
 
 /** One way to the gateway, from its opening to its end. It moves messages, and knows nothing of what they mean. */
 export interface Link {
-  send(message: ClientMessage): void;
+  /** `isPipelined` is true for a publish that follows unanswered ones to its stream. */
+  send(message: ClientMessage, isPipelined?: boolean): void;
   /** True if the link makes one write at a time. */
   readonly isSerial?: boolean;
   /** Asks for a response. A link without this method detects a dead connection itself. */

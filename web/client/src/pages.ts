@@ -1,3 +1,4 @@
+import type { Deliveries } from "./deliveries.js";
 import { type Http, queryOf } from "./http.js";
 import { addLosses, withStale } from "./incomplete.js";
 import type { EventPage } from "./records.js";
@@ -26,6 +27,7 @@ export async function readEvents(
   http: Http,
   stream: string,
   options: ReadOptions,
+  deliveries: Deliveries,
 ): Promise<ReadResult> {
   const { before, limit = 100, signal, ...filter } = options;
   const pages: EventPage[] = [];
@@ -42,7 +44,13 @@ export async function readEvents(
     : readBefore(ask, before, limit));
   // The stream was restored or replaced between two pages.
   if (pages.some(({ epoch }) => epoch !== pages[0]?.epoch))
-    return readEvents(http, stream, options);
+    return readEvents(http, stream, options, deliveries);
+  if (events[0]) {
+    const last = (events.at(-1) as Envelope).sequence;
+    const delivery = { stream, epoch: pages[0]?.epoch, first: events[0].sequence, last };
+    deliveries.add(delivery);
+    deliveries.finish(delivery);
+  }
   const isStale = pages.some(({ stale }) => stale);
   const value = withStale(pages.reduce<Incomplete>(addLosses, undefined), isStale);
   return Object.defineProperty(events.map(toStreamEvent), "incomplete", { value });
@@ -68,9 +76,11 @@ async function readBefore(
 async function readNewest(ask: AskPage, limit: number): Promise<readonly Envelope[]> {
   let { events, after, next, head, search } = await ask({ last: limit, limit });
   while (next < head && events.length < limit) {
-    const page = await ask({ after: next, limit: limit - events.length });
+    const page = await ask({ after: next, limit: limit - events.length, strict: false });
     if (page.next <= next) break;
-    events = [...events, ...page.events];
+    // If a trim has overtaken the read, the earlier events are gone too, and the result must not have a hole.
+    const isOvertaken = (page.oldestAvailable ?? Infinity) > next + 1;
+    events = isOvertaken ? page.events : [...events, ...page.events];
     next = page.next;
   }
   // Unlike a request with `search`, this does not scan the newer events again.

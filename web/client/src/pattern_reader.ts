@@ -1,4 +1,4 @@
-import { callOut, reportGap } from "./callout.js";
+import { callOut } from "./callout.js";
 import { GapError } from "./errors.js";
 import { type Carrier, Reader } from "./reader.js";
 import { admit, begin, type Progress, standAt } from "./subscription_state.js";
@@ -13,8 +13,17 @@ export interface PatternReaderOptions extends PatternOptions {
 }
 
 /**
- * A subscription to all streams that a pattern matches. Only the gateway can read its position, so it goes on from that of
- * the last message, and keeps nothing for each stream.
+ * A position is `<epoch>-<entry>[.<sequence>][~<began>]`. `entry` counts the commits of the store, and `began` is the
+ * entry that was the newest when the reader started. It is omitted once the reader has reached it.
+ */
+function entriesOf(position: string): [entry: number, began: number] {
+  const [, entry, began = entry] = /-(\d+)[.\d]*(?:~(\d+))?/.exec(position) ?? [];
+  return [Number(entry), Number(began)];
+}
+
+/**
+ * A subscription to all streams that a pattern matches. It resumes from the position of the last message, and keeps no
+ * cursor for each stream.
  */
 export class PatternReader extends Reader<string> implements PatternSubscription {
   readonly match: string;
@@ -22,6 +31,11 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   /** The gateway's fingerprint of the permissions with which the rows so far were read. */
   access: string | undefined;
   readonly #options: PatternReaderOptions;
+  /**
+   * Defined while a new reader that does not handle gaps reads the events that were stored before it began. `end` is the
+   * last entry of those, and `streams` are the streams of which it has received an event.
+   */
+  #history: { readonly end: number; readonly streams: Set<string> } | undefined;
 
   constructor(match: string, options: PatternReaderOptions, carrier: Carrier) {
     super({ match }, begin(options), options, carrier);
@@ -36,7 +50,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   }
 
   get #policy() {
-    return this.#options.gap ?? this.#options.from;
+    return this.handlesGaps ? (this.#options.gap ?? this.#options.from) : "stop";
   }
 
   take(news: PatternNews, size: number): boolean {
@@ -48,6 +62,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
       this.meetGap(gap);
       return true;
     }
+    if (!this.handlesGaps) this.#trackHistory(news);
     this.progress = standAt(this.progress, position);
     if (type === "ReplicationFrame") this.handOut(toStreamEvent(news.event), position, size);
     else this.tellInTurn(position, () => this.#tell(news));
@@ -59,7 +74,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
 
   protected bridge(signal: GapSignal): Progress {
     const gap = toGap(signal);
-    reportGap(this.#options, gap);
+    callOut(this.#options.onGap, gap);
     if (this.#policy === "stop") throw new GapError(gap);
     if (this.#policy !== "latest") return standAt(this.progress, 0);
     this.position = undefined;
@@ -68,10 +83,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
 
   /** The gap that ends the gateway's subscription, if the message is one or implies one. */
   #findGap(news: PatternNews): GapSignal | undefined {
-    if (news["@type"] === "GapSignal")
-      return this.#policy === "stop" || (this.#policy === "latest" && !news.deleted)
-        ? news
-        : undefined;
+    if (news["@type"] === "GapSignal") return this.#canPass(news, news.position) ? undefined : news;
     if (news["@type"] !== "Subscribed") return undefined;
     const { access = "" } = news;
     const hasChanged = (this.access ?? access) !== access;
@@ -82,8 +94,31 @@ export class PatternReader extends Reader<string> implements PatternSubscription
       : undefined;
   }
 
+  #canPass({ stream = "", deleted }: GapSignal, position: string): boolean {
+    if (this.handlesGaps)
+      return this.#policy !== "stop" && (this.#policy !== "latest" || !!deleted);
+    // A new reader asks for the events that are available, so it loses nothing if a stream's history starts late.
+    const history = this.#history;
+    return (
+      !!deleted ||
+      (!!history && entriesOf(position)[0] <= history.end && !history.streams.has(stream))
+    );
+  }
+
+  #trackHistory(news: PatternNews): void {
+    const type = news["@type"];
+    if (type === "ReplicationFrame") this.#history?.streams.add(news.event.streamId);
+    if (type === "CaughtUp") this.#history = undefined;
+    if (type !== "Subscribed" || this.wasAccepted) return;
+    const { after, consumer, from } = this.#options;
+    const [entry, end] = entriesOf(news.position);
+    // An earlier run of the program may have received events of any stream.
+    const isResumed = (after || consumer) && entry > 0;
+    if (!from && !isResumed) this.#history = { end, streams: new Set() };
+  }
+
   #tell(news: PatternNews): void {
-    if (news["@type"] === "GapSignal") reportGap(this.#options, toGap(news));
+    if (news["@type"] === "GapSignal") callOut(this.#options.onGap, toGap(news));
     if (news["@type"] === "StreamEnded") callOut(this.#options.onEnd, toEnd(news));
   }
 }

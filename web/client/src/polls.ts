@@ -15,7 +15,7 @@ export interface PollsHost extends Omit<LinkEvents, "onReady"> {
 }
 
 /** The response to `format=messages`. */
-interface MessagePage extends Pick<EventPage, "incomplete" | "search"> {
+interface MessagePage extends Pick<EventPage, "incomplete"> {
   readonly after: string;
   readonly access?: string;
   readonly messages: readonly ServerMessage[];
@@ -117,7 +117,9 @@ export class Polls {
   /** With `wait`, a page reports gaps, and accepts a stream that does not exist yet. */
   #urlOf({ "@type": _, ref, stream = "", ...options }: SubscriptionRequest): string {
     const { addresses } = this.#http;
-    const query = queryOf({ ...options, wait: 0 });
+    // The reader decides whether a trimmed snapshot is a gap, as on the other transports.
+    const strict = options.from === "snapshot" ? false : undefined;
+    const query = queryOf({ ...options, strict, wait: 0 });
     if (options.match !== undefined)
       return `${addresses.base}events?${query}&limit=${pageEvents}&format=messages`;
     // A reader can stop after any row and then needs `latestThrough`, which the last page of a table omits.

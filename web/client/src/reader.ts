@@ -1,4 +1,6 @@
 import { callOut, type Deferred, deferred, report } from "./callout.js";
+import type { Deliveries, Delivery } from "./deliveries.js";
+import { StreamldError } from "./errors.js";
 import { addLosses, hasLostRows, withStale } from "./incomplete.js";
 import type { LocalFilter } from "./local_filter.js";
 import {
@@ -43,6 +45,8 @@ const lateStart = { since: "-15s" };
 
 /** Who connects subscriptions. */
 export interface Carrier {
+  /** Undefined in the shared worker, because each tab keeps its own. */
+  readonly deliveries?: Deliveries;
   /** Subscribes from `nextStart` on. */
   enter(reader: Reader): void;
   leave(reader: Reader): void;
@@ -62,11 +66,14 @@ interface SkipOptions {
 
 type Options = ViewOptions &
   SkipOptions &
-  Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale" | "onIncomplete">;
+  Pick<
+    SubscribeOptions,
+    "signal" | "onEvent" | "onGap" | "onState" | "onStale" | "onIncomplete"
+  > & { readonly gap?: unknown };
 
 /** An event, or what is to be told between two events. */
 type Entry<Position> = { readonly position: Position; readonly size: number } & (
-  | { readonly event: StreamEvent }
+  | { readonly event: StreamEvent; readonly delivery: Delivery | undefined }
   | { readonly tell: () => void }
 );
 
@@ -95,6 +102,8 @@ export abstract class Reader<Position = unknown> {
   sharesEagerly = false;
   upstream: Upstream | undefined;
   progress: Progress;
+  /** False if the application has neither `gap` nor `onGap`, so that only an error can tell it of a gap. */
+  protected readonly handlesGaps: boolean;
   readonly #options: Options;
   readonly #carrier: Carrier;
   readonly #over = deferred<void>();
@@ -114,6 +123,9 @@ export abstract class Reader<Position = unknown> {
   /** The last signal for the current request. The gateway sends none if the stream is not stale. */
   #signaledStale = false;
   #isIterated = false;
+  #wasClosedByCaller = false;
+  /** The delivery of the event that the loop has received last. */
+  #lent: Partial<Delivery> = {};
   /** Somebody has `closed`, and so hears of an error. */
   #isWatched = false;
   #sleepers: (() => void)[] = [];
@@ -125,6 +137,7 @@ export abstract class Reader<Position = unknown> {
     this.name = subject.match ?? this.topic;
     this.progress = progress;
     this.#options = options;
+    this.handlesGaps = !!(options.gap || options.onGap);
     this.view = viewOf(options);
     this.#keepRemovals();
     this.#carrier = carrier;
@@ -222,6 +235,7 @@ export abstract class Reader<Position = unknown> {
   close(): void {
     if (this.#queue.length > 0) this.hasEnded = false; // Who leaves before the last event has not seen the end.
     this.#queue = [];
+    this.#wasClosedByCaller = true;
     this.#finish();
   }
 
@@ -233,10 +247,11 @@ export abstract class Reader<Position = unknown> {
         if (next) {
           this.position = next.position;
           this.#makeRoom(next.size);
-          if ("event" in next) yield next.event;
+          if ("event" in next) yield this.#lend(next.event, next.delivery);
           else next.tell();
+          this.#lent.isInLoop = false;
         } else if (this.state === "closed") {
-          return await this.closed;
+          return await this.#endLoop();
         } else {
           // Asleep first: the gap may end the subscription at once.
           const sleep = new Promise<void>((wake) => this.#sleepers.push(wake));
@@ -245,6 +260,7 @@ export abstract class Reader<Position = unknown> {
         }
       }
     } finally {
+      this.#lent.isInLoop = false;
       this.close();
     }
   }
@@ -345,14 +361,20 @@ export abstract class Reader<Position = unknown> {
   /** Tells the program of a gap, and says where to go on. What it throws ends the subscription. */
   protected abstract bridge(signal: GapSignal): Progress | Promise<Progress>;
 
-  protected handOut(event: StreamEvent, position: Position, size: number): void {
+  protected handOut(
+    event: StreamEvent,
+    position: Position,
+    size: number,
+    delivery?: Delivery,
+  ): void {
     const { onEvent } = this.#options;
     if (onEvent) {
       this.position = position;
+      if (delivery) delivery.last = event.sequence;
       callOut(onEvent, event);
       if (!this.#isIterated) return;
     }
-    this.#enqueue({ event, position, size });
+    this.#enqueue({ event, position, size, delivery });
   }
 
   /** When the events before it are handed out. */
@@ -378,6 +400,19 @@ export abstract class Reader<Position = unknown> {
         this.#options.onSkip?.();
     }
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
+  }
+
+  #lend(event: StreamEvent, delivery: Partial<Delivery> = {}): StreamEvent {
+    this.#lent = delivery;
+    delivery.last = event.sequence;
+    delivery.isInLoop = true;
+    return event;
+  }
+
+  #endLoop(): Promise<void> {
+    if (this.endReason === "abandoned" && !this.#wasClosedByCaller)
+      throw new StreamldError("abandoned", `"${this.name}" was abandoned`);
+    return this.closed;
   }
 
   #nextCatchUp(): Promise<void> | undefined {

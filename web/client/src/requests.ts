@@ -3,12 +3,21 @@
 
 import { type Deferred, deferred } from "./callout.js";
 import type { Author, Token } from "./credentials.js";
-import { StreamldError, userChanged } from "./errors.js";
+import { GapError, StreamldError, userChanged } from "./errors.js";
 import { judgeFailure } from "./failures.js";
 import { isFromProxy } from "./http.js";
 import type { Channel } from "./link.js";
+import { Pipelines } from "./pipelines.js";
 import { isPresence, Presence } from "./presence.js";
-import type { Answer, Publish, Refusal, Request, SaveOffset } from "./wire.js";
+import {
+  type Answer,
+  type GapSignal,
+  type Publish,
+  type Refusal,
+  type Request,
+  type SaveOffset,
+  toGap,
+} from "./wire.js";
 
 interface Pending extends Deferred<Answer> {
   readonly request: Request;
@@ -21,12 +30,14 @@ interface Pending extends Deferred<Answer> {
   sentWith?: Token | undefined;
   /** The request waits for subscriptions to start, or for its author's token. */
   isHeld: boolean;
-  /** The gateway could not serve the request, perhaps because of its stream, so later requests may overtake it. */
+  /** The gateway could not serve the request, perhaps because of its stream, so other streams need not wait for it. */
   isSetAside?: boolean;
 }
 
 const nameOf = (request: Request): string =>
   (request as SaveOffset).match ?? (request.stream as string);
+
+const isPublish = ({ request }: Pending): boolean => request["@type"] === "Publish";
 
 export class Requests {
   /** False once a key is tied to this connection, which must then end with its tab. */
@@ -35,11 +46,12 @@ export class Requests {
     pending: () => this.#pending,
     send: (request, signal) => this.send(request, signal),
   });
+  readonly #pipelines = new Pipelines(() => this.resume());
   readonly #channel: Channel;
   readonly #requests = new Map<number, Pending>();
   /** The newest unanswered close request of each stream. */
   readonly #closes = new Map<string | undefined, Promise<void>>();
-  /** False if all requests have been sent with the current token, so that a new one need not wait for any of them. */
+  /** False if all requests have been sent with the current token or wait for their pipeline, so a new one can be sent alone. */
   #hasQueue = false;
   /** The call of the token function that first returned the current user. */
   #userSince = 0;
@@ -117,6 +129,7 @@ export class Requests {
     } finally {
       signal?.removeEventListener("abort", abort);
       this.#requests.delete(ref);
+      this.#pipelines.finish(nameOf(request), pending);
       close?.resolve();
       if (this.#closes.get(request.stream) === close?.promise) this.#closes.delete(request.stream);
       if (this.#hasQueue) this.resume();
@@ -142,27 +155,40 @@ export class Requests {
     return Promise.allSettled([close, ...earlier.map(({ promise }) => promise)]);
   }
 
-  /** Sends requests in order, up to the first one that has to wait. */
+  /** Sends requests in order, up to the first one that has to wait. Only its own stream waits for a pipeline. */
   resume(requests: Iterable<[number, Pending]> = this.#requests): void {
     const { link, token } = this.#channel;
     // A request with an older token may yet be refused and repeated, so its stream must wait for the outcome.
     const unsettled = new Set<string>();
+    const mustWait = ({ isHeld }: Pending, name: string) =>
+      !this.#channel.permits(name) || isHeld || unsettled.has(name);
     this.#hasQueue = true;
     for (const [ref, pending] of requests) {
       const name = nameOf(pending.request);
-      if (!pending.sentWith) {
-        if (!this.#channel.permits(name) || pending.isHeld || unsettled.has(name)) return;
-        pending.sentWith = token;
-        pending.isSetAside = false;
-        link?.send({ ...pending.request, ref });
-      }
+      if (!pending.sentWith && mustWait(pending, name)) return;
+      if (!pending.sentWith && !this.#transmit(ref, pending)) continue;
       if (pending.sentWith !== token) unsettled.add(name);
       if (link?.isSerial && !pending.isSetAside) return;
     }
     this.#hasQueue = unsettled.size > 0;
   }
 
+  /** Returns false if the request has to wait for its pipeline. */
+  #transmit(ref: number, pending: Pending): boolean {
+    const { request } = pending;
+    const stream = isPublish(pending) && nameOf(request);
+    if (stream && this.#pipelines.mustWait(stream)) return false;
+    pending.sentWith = this.#channel.token;
+    pending.isSetAside = false;
+    this.#channel.link?.send(
+      { ...request, ref },
+      !!stream && this.#pipelines.begin(stream, pending),
+    );
+    return true;
+  }
+
   interrupt(): void {
+    this.#pipelines.clear();
     for (const pending of this.#requests.values()) pending.sentWith = undefined;
   }
 
@@ -196,22 +222,38 @@ export class Requests {
     this.#requests.get(answer.ref)?.resolve(answer);
   }
 
+  /** The gateway has not saved an offset, because its event belongs to another epoch. */
+  refuseOffset(signal: GapSignal): void {
+    const pending = this.#requests.get(signal.ref ?? 0);
+    pending?.reject(new GapError(toGap(signal, (pending.request as SaveOffset).offset)));
+  }
+
   refuse(refusal: Refusal): void {
     const pending = this.#requests.get(refusal.ref ?? 0);
     if (!pending?.sentWith) return;
+    const { sentWith, tokenCalls } = pending;
+    const name = nameOf(pending.request);
+    const recover = (repeat: () => void) =>
+      this.#channel.recover(refusal, {
+        name,
+        sentWith,
+        tokenCalls,
+        ageMs: Date.now() - pending.begunAt,
+        failures: pending.failures++,
+        repeat,
+        fail: pending.reject,
+      });
     pending.isSetAside = !isFromProxy(refusal) && judgeFailure(refusal.type, {}) === "retry";
-    this.#channel.recover(refusal, {
-      name: nameOf(pending.request),
-      sentWith: pending.sentWith,
-      tokenCalls: pending.tokenCalls,
-      ageMs: Date.now() - pending.begunAt,
-      failures: pending.failures++,
-      repeat: () => {
+    if (pending.isSetAside && isPublish(pending)) {
+      pending.sentWith = undefined;
+      this.#pipelines.fail(name, pending, recover);
+    } else {
+      recover(() => {
         pending.sentWith = undefined;
+        this.#pipelines.finish(name, pending);
         this.resume();
-      },
-      fail: pending.reject,
-    });
+      });
+    }
     if (pending.isSetAside && this.#hasQueue) this.resume();
   }
 

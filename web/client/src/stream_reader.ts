@@ -1,4 +1,5 @@
-import { reportGap } from "./callout.js";
+import { callOut } from "./callout.js";
+import type { Deliveries, Delivery } from "./deliveries.js";
 import { GapError } from "./errors.js";
 import { LocalFilter } from "./local_filter.js";
 import { type Carrier, Reader } from "./reader.js";
@@ -32,6 +33,8 @@ export interface StreamReaderOptions extends SubscribeOptions {
 export class StreamReader extends Reader<number> implements Subscription {
   readonly stream: string;
   readonly #options: SubscribeOptions;
+  readonly #deliveries: Deliveries | undefined;
+  #delivery: Delivery | undefined;
   /** The stream came into being under the subscription. Until its epoch is known, nobody else can tell us that it is gone. */
   #isUnsure = false;
 
@@ -40,6 +43,9 @@ export class StreamReader extends Reader<number> implements Subscription {
     this.stream = stream;
     this.#options = options;
     this.position = options.after;
+    this.#deliveries = carrier.deliveries;
+    const finish = () => this.#deliveries?.finish(this.#delivery);
+    this.over.then(finish, finish);
     if (options.sharesEagerly) {
       this.sharesEagerly = true;
       // The shared request can start before this reader's cursor.
@@ -93,12 +99,12 @@ export class StreamReader extends Reader<number> implements Subscription {
   }
 
   protected async bridge(signal: GapSignal): Promise<Progress> {
-    const { from, latestThrough } = this.#options;
-    const { gap: policy = from === "latest" || latestThrough ? "latest" : "oldest" } =
-      this.#options;
+    const { from, latestThrough, onGap } = this.#options;
+    const resumption = from === "latest" || latestThrough ? "latest" : "oldest";
+    const policy = this.#options.gap ?? (onGap ? resumption : "stop");
     const gap = toGap(signal, this.progress.cursor ?? Number(this.progress.start.after ?? 0));
     this.#isUnsure = false;
-    reportGap(this.#options, gap);
+    callOut(onGap, gap);
     const decision = typeof policy === "function" ? await policy(gap) : policy;
     if (decision === "stop") throw new GapError(gap);
     if (decision === "latest") this.position = undefined; // With the next `latestThrough` it would skip keys.
@@ -106,11 +112,24 @@ export class StreamReader extends Reader<number> implements Subscription {
   }
 
   #accept(answer: Subscribed): void {
-    const { stream, after, epoch } = answer;
+    const { stream, after, epoch, head = after } = answer;
     if (this.#isUnsure && epoch === undefined) {
       this.meetGap({ "@type": "GapSignal", stream, reason: "epoch", head: after, deleted: true });
       return;
     }
+    if (this.snapshotTrimmed && !this.handlesGaps) {
+      const oldest = after < head && { oldestAvailable: after + 1 };
+      this.meetGap({
+        "@type": "GapSignal",
+        stream,
+        reason: "trimmed",
+        head,
+        ...oldest,
+        ...(epoch && { epoch }),
+      });
+      return;
+    }
+    if (this.#delivery && this.#isUnsure) this.#delivery.epoch = epoch;
     this.#isUnsure = false;
     this.position ??= after;
     this.move(accept(this.progress, answer));
@@ -122,8 +141,18 @@ export class StreamReader extends Reader<number> implements Subscription {
       this.#isUnsure = this.epoch === undefined;
       this.progress = advance(this.progress, event.sequence);
       this.filter?.track(event);
-      this.handOut(toStreamEvent(event), event.sequence, size);
+      this.handOut(toStreamEvent(event), event.sequence, size, this.#deliveryOf(event.sequence));
     }
     return verdict !== "missing";
+  }
+
+  #deliveryOf(first: number): Delivery {
+    const { stream, epoch } = this;
+    if (!this.#delivery || this.#delivery.epoch !== epoch) {
+      this.#deliveries?.finish(this.#delivery);
+      this.#delivery = { stream, consumer: this.#options.consumer, epoch, first, last: 0 };
+      this.#deliveries?.add(this.#delivery);
+    }
+    return this.#delivery;
   }
 }

@@ -68,10 +68,10 @@ export interface Gap {
 
 /**
  * How a subscription continues after a gap.
- * - `oldest` (the default): resume at the oldest remaining event.
+ * - `stop` (the default without `onGap`): end the subscription with a GapError.
+ * - `oldest` (the default with `onGap`): resume at the oldest remaining event.
  * - `recover`: resume at the newest snapshot, or at the oldest remaining event if there is no snapshot.
- * - `latest` (the default with `from: "latest"`): read the newest event of each key again, then all later events.
- * - `stop`: end the subscription with a GapError.
+ * - `latest` (the default with `onGap` and `from: "latest"`): read the newest event of each key again.
  * - A function is called for each gap and returns the decision.
  */
 export type GapPolicy = GapDecisionWord | ((gap: Gap) => GapDecision | Promise<GapDecision>);
@@ -122,7 +122,8 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
    */
   readonly since?: string | Date;
   /**
-   * - `snapshot`: start at the newest snapshot, or at the oldest event if there is no snapshot.
+   * - `snapshot`: start at the newest snapshot, or at the oldest event if there is no snapshot. Without `gap` or
+   *   `onGap`, a trimmed snapshot is a gap.
    * - `latest`: start with the newest event of each key, including tombstones, then receive all later events.
    */
   readonly from?: "snapshot" | "latest";
@@ -142,7 +143,7 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
    * this option, the client uses the first epoch that the gateway reports.
    */
   readonly epoch?: string;
-  /** How to continue after a gap. */
+  /** How to continue after a gap. Without this option or `onGap`, the subscription fails with a GapError. */
   readonly gap?: GapPolicy;
   /** Aborting this signal has the same effect as `close()`. */
   readonly signal?: AbortSignal;
@@ -152,8 +153,8 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
    */
   readonly onEvent?: (event: StreamEvent<Payload>) => void;
   /**
-   * Called after the last event before a gap, and before the first event after it. If neither `onGap` nor `gap` is set,
-   * the client logs each gap with `console.warn`.
+   * Called after the last event before a gap, and before the first event after it. The subscription then continues,
+   * unless `gap` is `stop`.
    */
   readonly onGap?: (gap: Gap) => void;
   /** Called when the subscription's state changes. */
@@ -177,7 +178,8 @@ export type SubscriptionState = "connecting" | "catching-up" | "live" | "recover
  * A subscription to one stream. `for await (const event of subscription)` yields each event once and in order.
  *
  * Leaving the loop closes the subscription. The loop throws if the subscription fails, and finishes after the last
- * event of a closed stream. A slow loop is safe: the client stops receiving when its buffer is full and resumes later.
+ * event of a closed stream. If that stream was abandoned, it throws an error with the code `abandoned` instead.
+ * A slow loop is safe: the client stops receiving when its buffer is full and resumes later.
  */
 export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEvent<Payload>> {
   readonly stream: string;
@@ -243,10 +245,14 @@ export interface PatternOptions<Payload = unknown>
    */
   readonly after?: string | 0 | undefined;
   /**
-   * - `oldest` (the default): continue with the remaining events. After a restore, receive all stored events again.
-   * - `latest` (the default with `from: "latest"`): read the newest event of each key in all streams again, unless the
-   *   gap only reports a deleted stream.
+   * - `oldest` (the default with `onGap`): continue with the remaining events. After a restore, receive all stored
+   *   events again.
+   * - `latest` (the default with `onGap` and `from: "latest"`): read the newest event of each key in all streams again,
+   *   unless the gap only reports a deleted stream.
    * - `stop`: end the subscription with a GapError.
+   *
+   * Without this option or `onGap`, a gap ends the subscription with a GapError. The exceptions are the deletion of a
+   * stream, and old trims that a new subscription meets while it reads the stored events.
    */
   readonly gap?: "oldest" | "latest" | "stop";
   /** Called after the last event of a closed stream. The subscription continues. */
@@ -640,7 +646,10 @@ export interface Client<Streams extends object = AnyStreams> {
   getRetention?(stream: string): Promise<RetentionRule | undefined>;
   /** Lists the retention rules that the token may change. Requires the `admin` permission. */
   listRetention?(): Promise<RetentionRule[]>;
-  /** Records that a consumer has processed all events up to and including the sequence number `offset`. */
+  /**
+   * Records that a consumer has processed all events up to and including the sequence number `offset`. Rejects with a
+   * GapError if the stream was restored or deleted since this client delivered that event.
+   */
   saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved>;
   /** Records that a consumer has processed all events of a pattern up to `position`. */
   savePosition?(match: string, consumer: string, position: string): Promise<PositionSaved>;

@@ -38,7 +38,7 @@ export function openWebSocket(
     });
   };
   socket.onerror = () => {}; // The close that follows says it.
-  const send: Link["send"] = (message) => socket.send(encode(message));
+  const send: Link["send"] = (message, isPipelined) => socket.send(encode(message, isPipelined));
   return {
     send,
     probe: () => send(probe),

@@ -21,15 +21,7 @@ export const topicOf = ({ stream = "", match }: Subject): string =>
 /** What is undefined is not said. */
 export type Start = Unsaid<
   records.SubscriptionRequest,
-  | "after"
-  | "latestThrough"
-  | "last"
-  | "since"
-  | "from"
-  | "consumer"
-  | "epoch"
-  | "search"
-  | "allowLostRows"
+  "after" | "latestThrough" | "last" | "since" | "from" | "consumer" | "epoch" | "allowLostRows"
 >;
 
 export type View = Pick<
@@ -71,10 +63,7 @@ export type Frame = Pick<records.ReplicationFrame, "@type" | "cursor"> & {
 export type Subscribed = Required<
   Pick<Numbered<records.Subscribed>, "@type" | "stream" | "after" | "ref">
 > &
-  Unsaid<
-    records.Subscribed,
-    "epoch" | "head" | "latestThrough" | "snapshotTrimmed" | "incomplete" | "search"
-  >;
+  Unsaid<records.Subscribed, "epoch" | "head" | "latestThrough" | "snapshotTrimmed" | "incomplete">;
 
 export type GapSignal = Numbered<records.GapSignal>;
 
@@ -109,8 +98,7 @@ export type StreamNews =
 /** A gap or an end without a `ref` is about one stream, and the subscription goes on. */
 export type PatternNews = { readonly match: string; readonly position: string } & (
   | Frame
-  | (Pick<Subscribed, "@type" | "ref" | "incomplete" | "search"> &
-      Unsaid<records.Subscribed, "access">)
+  | (Pick<Subscribed, "@type" | "ref" | "incomplete"> & Unsaid<records.Subscribed, "access">)
   | { readonly "@type": "CaughtUp" | "Position" }
   | Staleness
   | GapSignal
@@ -156,8 +144,8 @@ export function toJson(payload: unknown): string {
   return json;
 }
 
-export function encode(message: ClientMessage): string {
+export function encode(message: ClientMessage, isPipelined?: boolean): string {
   const { payload, ...rest } = message as Partial<Publish>;
-  const text = JSON.stringify(rest);
+  const text = JSON.stringify(isPipelined ? { ...rest, "@pipelined": true } : rest);
   return payload === undefined ? text : `${text.slice(0, -1)},"payload":${payload}}`;
 }

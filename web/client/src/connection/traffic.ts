@@ -150,6 +150,8 @@ export class Traffic implements SubscriptionChannel {
     const type = message["@type"];
     if (type === "Error") this.requests.refuse(message);
     if (type === "Published" || type === "OffsetSaved") this.requests.resolve(message);
+    else if (type === "GapSignal" && this.requests.has(message.ref))
+      this.requests.refuseOffset(message);
     else this.subscriptions.take(message, size);
   }
 

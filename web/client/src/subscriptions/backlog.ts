@@ -161,8 +161,8 @@ export class Backlog {
   }
 
   /**
-   * A range skips events that were trimmed before it started; a later trim aborts it. If the sequence numbers
-   * cannot show such a hole, the range must begin by repeating the last event delivered.
+   * A range with `after=0` skips events that were trimmed before it started; any other trim ends it. If the sequence
+   * numbers cannot show such a hole, the range must begin by repeating the last event delivered.
    */
   #download(answer: Subscribed): Promise<void> {
     const request = this.#request;

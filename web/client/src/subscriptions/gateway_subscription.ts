@@ -14,7 +14,6 @@ import type {
   News,
   Refusal,
   ServerMessage,
-  Start,
   StreamEnded,
 } from "../wire.js";
 import { Backlog, suitsRange } from "./backlog.js";
@@ -108,7 +107,7 @@ export class GatewaySubscription implements Upstream {
   }
 
   take(message: ServerMessage, size: number): void {
-    if (this.#continueSearch(message) || this.#backlog?.intercept(message)) return;
+    if (this.#backlog?.intercept(message)) return;
     switch (message["@type"]) {
       case "ReplicationFrame":
       case "Subscribed":
@@ -188,17 +187,6 @@ export class GatewaySubscription implements Upstream {
     return ref !== undefined && ref === this.#ref;
   }
 
-  /** Replaces a request whose search has stopped early. Its readers were not accepted, so they ignore its events. */
-  #continueSearch(message: ServerMessage): boolean {
-    if (message["@type"] !== "Subscribed" || !message.search) return false;
-    if (this.#isAnswer(message))
-      this.#request({
-        search: message.search,
-        ...("epoch" in message && { epoch: message.epoch }),
-      });
-    return true;
-  }
-
   #add(reader: Reader): void {
     reader.upstream?.remove(reader);
     reader.upstream = this;
@@ -221,7 +209,7 @@ export class GatewaySubscription implements Upstream {
     this.#backlog = undefined;
   }
 
-  #request(search?: Start, mayLoadInBulk = true): void {
+  #request(mayLoadInBulk = true): void {
     const { readers } = this;
     const { ranges, token } = this.#channel;
     if (readers.length === 0) return;
@@ -237,7 +225,6 @@ export class GatewaySubscription implements Upstream {
       "@type": "SubscriptionRequest",
       ...slowest.subject,
       ...slowest.nextStart,
-      ...search,
       ...(this.isMerged ? unionOf(readers.map(({ view }) => view)) : slowest.view),
       ref,
     } as const;
@@ -250,7 +237,7 @@ export class GatewaySubscription implements Upstream {
     this.#backlog = new Backlog(request, ranges, {
       send,
       deliver: (news, size) => this.#deliver(news, size),
-      resume: () => this.#request(undefined, false),
+      resume: () => this.#request(false),
     });
     this.#backlog.start();
   }

@@ -4,9 +4,16 @@ import { createClient } from "../client.js";
 import type { Carrier } from "../reader.js";
 import type { InternalOptions } from "../settings.js";
 import { withTimeout } from "../timers.js";
-import type { Client, ClientOptions, ConnectionStatus } from "../types.js";
+import type { Client, ClientOptions, ConnectionStatus, OffsetSaved } from "../types.js";
 
-export type PooledClient = Required<Client> & Carrier;
+export interface PooledClient extends Required<Client>, Carrier {
+  saveInEpoch(
+    stream: string,
+    consumer: string,
+    offset: number,
+    epoch: string | undefined,
+  ): Promise<OffsetSaved>;
+}
 
 /** The options that all tabs of a worker have in common. */
 export interface WorkerOptions extends Pick<ClientOptions, "transport" | "retry"> {

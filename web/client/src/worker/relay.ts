@@ -1,10 +1,10 @@
 // Runs a tab's requests, and translates their results into the messages that a gateway would send.
 
-import type { StreamldError } from "../errors.js";
+import { GapError, type StreamldError } from "../errors.js";
 import { PatternReader } from "../pattern_reader.js";
 import type { Carrier, Reader } from "../reader.js";
 import { StreamReader } from "../stream_reader.js";
-import type { Client, PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
+import type { PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
 import type {
   Frame,
   Refusal,
@@ -13,6 +13,7 @@ import type {
   StreamNews,
   SubscriptionRequest,
 } from "../wire.js";
+import type { PooledClient } from "./pool.js";
 
 export interface Recipient extends Carrier {
   tell(message: ServerMessage): void;
@@ -34,7 +35,7 @@ const frameOf = ({ stream: streamId, ...event }: StreamEvent): Frame => ({
 });
 
 /** The pool handles a rejected credential, so `unauthorized` here concerns only one request of an anonymous user. */
-export const refusalOf = ({ code, message }: StreamldError, ref: number): Refusal => ({
+const refusalOf = ({ code, message }: StreamldError, ref: number): Refusal => ({
   "@type": "Error",
   type: code,
   detail: message,
@@ -42,13 +43,23 @@ export const refusalOf = ({ code, message }: StreamldError, ref: number): Refusa
   ...(code === "unauthorized" && { anonymous: true }),
 });
 
-export async function write(client: Required<Client>, request: Write, signal: AbortSignal) {
+export async function write(
+  client: PooledClient,
+  request: Write,
+  signal: AbortSignal,
+): Promise<ServerMessage> {
+  const { ref } = request;
   const type = request["@type"] === "SaveOffset" ? "OffsetSaved" : "Published";
-  const result = await callClient(client, request, signal);
-  return { ...result, "@type": type, ref: request.ref } as ServerMessage;
+  try {
+    return { ...(await callClient(client, request, signal)), "@type": type, ref } as ServerMessage;
+  } catch (error) {
+    return error instanceof GapError
+      ? { "@type": "GapSignal", ...error.gap, ref }
+      : refusalOf(error as StreamldError, ref);
+  }
 }
 
-function callClient(client: Required<Client>, request: Write, signal: AbortSignal) {
+function callClient(client: PooledClient, request: Write, signal: AbortSignal) {
   if (request["@type"] === "Publish") {
     const { "@type": _, ref, stream, payload, ...options } = request;
     if (payload === undefined) return client.closeStream(stream, { signal });
@@ -58,14 +69,16 @@ function callClient(client: Required<Client>, request: Write, signal: AbortSigna
     const { stream, key, idempotencyKey } = request;
     return client.deleteKey(stream, key, { idempotencyKey, signal });
   }
-  const { stream = "", match, consumer, offset, position } = request;
+  const { stream = "", match, consumer, offset, epoch, position } = request;
   return match === undefined
-    ? client.saveOffset(stream, consumer, offset as number)
+    ? client.saveInEpoch(stream, consumer, offset as number, epoch)
     : client.savePosition(match, consumer, position as string);
 }
 
 /** Also passes positions on, because a tab subscribes again from its own cursor when it merges views. */
 class RelayedReader extends StreamReader {
+  /** The head in the gateway's last `Subscribed`. */
+  head: number | undefined;
   readonly #tab: Recipient;
 
   constructor(stream: string, options: SubscribeOptions, tab: Recipient) {
@@ -74,6 +87,7 @@ class RelayedReader extends StreamReader {
   }
 
   override take(news: StreamNews, size: number): boolean {
+    if (news["@type"] === "Subscribed") this.head = news.head;
     if (news["@type"] === "Position" && this.isAccepted && this.state === "live")
       this.#tab.tell(news);
     return super.take(news, size);
@@ -90,7 +104,7 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
     onGap: (gap) => tab.tell({ "@type": "GapSignal", ...gap, ref }),
     onStale,
     onState: (state) => {
-      const { position: after = 0, epoch, latestThrough, incomplete } = subscription;
+      const { position: after = 0, head, epoch, latestThrough, incomplete } = subscription;
       const snapshotTrimmed = subscription.snapshotTrimmed || undefined;
       if (state === "connecting") tab.tell({ "@type": "Interrupted", stream });
       if (state === "catching-up")
@@ -98,6 +112,7 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
           "@type": "Subscribed",
           stream,
           after,
+          head,
           ref,
           epoch,
           latestThrough,

@@ -2,14 +2,13 @@
 // its token changes. They wait while the tab's credential is unknown.
 
 import { retryDelay } from "../backoff.js";
-import type { StreamldError } from "../errors.js";
 import type { Reader } from "../reader.js";
 import { backoffOf } from "../settings.js";
 import { type Cancel, startTimeout } from "../timers.js";
 import type { ConnectionStatus } from "../types.js";
 import { type ClientMessage, type Refusal, type ServerMessage, topicOf } from "../wire.js";
 import type { Member, Pool, PooledClient } from "./pool.js";
-import { type Recipient, refusalOf, relay, relayMatching, type Write, write } from "./relay.js";
+import { type Recipient, relay, relayMatching, type Write, write } from "./relay.js";
 
 type Message =
   | ClientMessage
@@ -105,9 +104,7 @@ export class Tab implements Member, Recipient {
   async #send(request: Write): Promise<void> {
     if (!this.#client) return;
     const { signal } = this.#membership;
-    const answer = await write(this.#client, request, signal).catch((error: StreamldError) =>
-      refusalOf(error, request.ref),
-    );
+    const answer = await write(this.#client, request, signal);
     if (signal.aborted) return; // The next client repeats the request with the same idempotency key.
     if ("type" in answer && answer.type === "forbidden" && request["@type"] !== "SaveOffset")
       this.#forbidden.set(request.stream, answer);
