@@ -62,7 +62,7 @@ test("buckets that live events continue equal those of the gateway", async (t) =
   ];
   const read = ({ fields, by, time, steps }) =>
     get(
-      `/buckets?${[`steps=${steps}`, ...fields.map((one) => `field=${one}`), ...by.map((one) => `by=${one}`), ...(time === "stored" ? [] : [`time=${time}`])].join("&")}`,
+      `/buckets?limit=50&${[`steps=${steps}`, ...fields.map((one) => `field=${one}`), ...by.map((one) => `by=${one}`), ...(time === "stored" ? [] : [`time=${time}`])].join("&")}`,
     );
   const countsOf = ({ groups }) =>
     new Set([...groups].flatMap(([id, { series }]) => [...series[0]].map(([from, { count }]) => `${id} ${from} ${count}`)));
