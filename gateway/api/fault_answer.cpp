@@ -59,6 +59,7 @@ net::response come_back_later(const problem& told) {
     answer.problem = told.slug();
     answer.log_reason = told.log_reason();
     answer.body = retry_line(1000, 10'000) + "\n";
+    answer.set("Retry-After", "1");
     answer.must_close = true;
     answer.is_aborted = true; // Some clients reconnect only after an error.
     return answer;

@@ -58,7 +58,7 @@ test("the empty response of a temporary failure is aborted", async (t) => {
   await withSse(gateway, at("s", "/events"), {}, async (first) => {
     await first.named("position");
     await withSse(gateway, at("s", "/events"), {}, async (second) => {
-      assert.deepEqual([second.status, await endOf(second)], [200, "cut"]);
+      assert.deepEqual([second.status, second.headers["retry-after"], await endOf(second)], [200, "1", "cut"]);
       assert.match(second.text, /^retry: \d+\n\n$/);
     });
   });

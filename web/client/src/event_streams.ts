@@ -176,9 +176,8 @@ export class EventStreams {
     const parse = eventStreamParser();
     const { headers } = response;
     feed.access = headers.get("StreamLD-Access") ?? "";
-    // The empty response of a temporary failure has no links. Chromium often discards its `retry:` with the abort.
-    if (!headers.has("Link") && headers.get("Content-Type")?.startsWith("text/event-stream"))
-      feed.retryAfter = 1000 + 9000 * Math.random();
+    // This is the empty response of a temporary failure. Chromium often discards its `retry:` with the abort.
+    if (headers.has("Retry-After")) feed.retryAfter = 1000 + 9000 * Math.random();
     for await (const text of readChunks(response)) {
       if (feed.stop.signal.aborted) break;
       const blocks = parse(text);

@@ -87,8 +87,9 @@ async function readOnce(read, transport, options) {
   if (transport !== "NDJSON" && response?.status === 200 && response.json.reason) read.tell(response.json.reason);
   const isOver = items.map((item) => record(item, read)).includes(true);
   if (response?.status !== 200) return { isOver, next: options };
-  // A stream's range reports neither a position nor an epoch.
-  const { position, cursor = read.seen.events.at(-1)?.sequence, epoch } = items.find(({ type }) => type === "position") ?? {};
+  // A stream's range has no position, and its epoch is in a header.
+  const end = items.find(({ type }) => type === "position") ?? {};
+  const { position, cursor = read.seen.events.at(-1)?.sequence, epoch = response.headers["streamld-epoch"] } = end;
   return { isOver, next: read.subject.match ? { after: position } : { after: cursor, epoch } };
 }
 
@@ -174,7 +175,7 @@ export const readers = [
   ["long-polls with a bare cursor", ["stream"], "resumes", resuming("long-poll", bare)],
   ["pages", both, "resumes", resuming("page", withEpoch)],
   ["pages with a bare cursor", ["stream"], "resumes", resuming("page", bare)],
-  ["ranges", ["pattern"], "resumes", resuming("NDJSON", withEpoch)],
+  ["ranges", both, "resumes", resuming("NDJSON", withEpoch)],
   ["ranges with a bare cursor", ["stream"], "resumes", resuming("NDJSON", bare)],
   ["one page", both, "once", (read) => readOnce(read, "page", {})],
   ["one range", both, "once", (read) => readOnce(read, "NDJSON", {})],
