@@ -246,7 +246,7 @@ describe("HTTP/2 shutdown", { concurrency: true }, () => {
     const release = await holdDrain(t, gateway);
     const live = await (await openHttp2(t, gateway)).subscribe("silent").expect(200);
     gateway.signal("SIGTERM");
-    await live.expectResponse(200);
+    await live.expect(200, "INTERNAL_ERROR");
     const client = await connectSilently(t, gateway);
     client.send(preface, settings());
     await client.publish("late", 1).expectResponse(503);

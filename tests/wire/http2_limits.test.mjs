@@ -411,7 +411,7 @@ describe("HTTP/2 does not bypass the limits of the gateway", () => {
       const readers = await subscribeAll(client, 3);
       await client.get("/streams", from(1)).expectResponse(429);
       await second.get("/streams").expectResponse(429);
-      assert.match((await client.subscribe("silent").expectResponse(200)).text, /^retry: \d+\s+$/);
+      assert.match((await client.subscribe("silent").expect(200, "INTERNAL_ERROR")).text, /^retry: \d+\s+$/);
       await expectHealthy(client);
       client.send(reset(readers.shift().id));
       await expectStreams(gateway, 2);

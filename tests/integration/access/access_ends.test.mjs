@@ -49,7 +49,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
     const streams = await Promise.all(paths.map((path) => openSse(gateway, path, { headers: bearer(token) })));
     for (const stream of streams) await stream.named("position");
 
-    for (const stream of streams) assert.equal(await within(stream.ended, "the end of the event stream"), "end");
+    for (const stream of streams) assert.equal(await within(stream.ended, "the end of the event stream"), "cut");
     assertInTime(exp);
     for (const path of paths) assertRefusesToken(await call(gateway, "GET", path, { headers: { accept: "text/event-stream", ...bearer(token) } }));
   });
@@ -147,7 +147,7 @@ describe("a token that the operator takes away", () => {
     await put({});
     const begun = Date.now();
 
-    assert.equal(await within(goneStream.ended, "the end of the event stream"), "end");
+    assert.equal(await within(goneStream.ended, "the end of the event stream"), "cut");
     assert.equal(await goneSocket.closeCode(), 4401);
     assert.ok(Date.now() - begun < lateMax, `${Date.now() - begun} ms`);
     await publish(gateway, "orders.a", { text: "later" }, asKeeper);

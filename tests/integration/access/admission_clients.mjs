@@ -15,6 +15,8 @@ import { WsClient } from "../../support/websocket.mjs";
 export const served = "served";
 /** The response has a successful status, and ended without an event. */
 export const empty = "ended without events";
+/** The response has a successful status, and was aborted without an event. */
+export const aborted = "aborted without events";
 
 /** The text of every event that a cell looks for starts with this. A client stops reading when it has received one. */
 export const marker = "marked-";
@@ -34,9 +36,14 @@ const credentialOf = ({ token }) => (token ? bearer(token) : {});
 async function outcomeOf(pendingResponse, isWrite) {
   const response = await pendingResponse;
   let text = "";
-  for await (const bytes of response) {
-    text += bytes;
-    if (response.statusCode === 200 && text.includes(marker)) return { result: served, text };
+  try {
+    for await (const bytes of response) {
+      text += bytes;
+      if (response.statusCode === 200 && text.includes(marker)) return { result: served, text };
+    }
+  } catch (error) {
+    if (response.statusCode !== 200) throw error;
+    return { result: aborted, text };
   }
   if (response.statusCode < 300) return { result: isWrite ? served : empty, text };
   const answer = new Answer(response, Buffer.from(text));

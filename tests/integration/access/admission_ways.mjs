@@ -7,7 +7,7 @@ import { createHmac } from "node:crypto";
 import { json } from "../../support/durable.mjs";
 import { at } from "../../support/http.mjs";
 import { sse } from "../../support/requests.mjs";
-import { empty, httpClient, served, webSocketClient } from "./admission_clients.mjs";
+import { aborted, empty, httpClient, served, webSocketClient } from "./admission_clients.mjs";
 
 /** The read succeeds, but omits the streams that the token may not read. */
 export const filtered = "filtered";
@@ -73,7 +73,8 @@ const hasNoConsumer = notApplicable("the read has no consumer option", "consumer
 const worksDuringDrain = { drain: served };
 const filtersStreams = { noPermission: filtered };
 // An SSE response cannot report an error once it has begun, and a temporary error would stop an EventSource.
-const endsSilently = { drain: empty, lateExpired: empty, lateRevoked: empty };
+const isAborted = { drain: aborted, lateDrain: aborted, lateExpired: aborted, lateRevoked: aborted };
+const endsAsDurableStream = { drain: "shutting-down", lateExpired: empty, lateRevoked: empty };
 
 const startOf = (cell) => new URLSearchParams(cell.start);
 const ofStream = (query) => (cell) => eventsOf(cell, `?${startOf(cell)}${query}`);
@@ -110,9 +111,9 @@ const reads = [
   read("a backward page", readRoute, backward, asPage, doesNotWait, hasNoConsumer, worksDuringDrain),
   read("a long-poll", readRoute, ofStream("&wait=50"), asPage),
   read("a range", readRoute, ofStream(""), asRange, doesNotWait),
-  read("SSE of one stream", readRoute, ofStream(""), sse, endsSilently),
-  read("SSE of several streams", "GET /events", ofSeveralStreams, sse, endsSilently),
-  read("SSE of a pattern", "GET /events", ofPattern(""), sse, endsSilently, filtersStreams),
+  read("SSE of one stream", readRoute, ofStream(""), sse, isAborted),
+  read("SSE of several streams", "GET /events", ofSeveralStreams, sse, isAborted),
+  read("SSE of a pattern", "GET /events", ofPattern(""), sse, isAborted, filtersStreams),
   read("a page of a pattern", "GET /events", ofPattern("&limit=10"), asPage, doesNotWait, filtersStreams),
   read("a long-poll of a pattern", "GET /events", ofPattern("&wait=50"), asPage, filtersStreams),
   read("a range of a pattern", "GET /events", ofPattern(""), asRange, doesNotWait, filtersStreams),
@@ -125,7 +126,7 @@ const reads = [
   subscribe("SubscriptionRequest for a pattern", "message SubscriptionRequest", patternByMessage, filtersStreams),
   read("a stored read of Durable Streams", "GET {durable}", ofDurable(""), {}, doesNotWait, hasNoConsumer, worksDuringDrain),
   read("a long-poll of Durable Streams", "GET {durable}", ofDurable("&live=long-poll"), {}, hasNoConsumer),
-  read("SSE of Durable Streams", "GET {durable}", ofDurable("&live=sse"), {}, hasNoConsumer, endsSilently, { drain: "shutting-down" }),
+  read("SSE of Durable Streams", "GET {durable}", ofDurable("&live=sse"), {}, hasNoConsumer, endsAsDurableStream),
   {
     name: "a mirror's request",
     route: "POST /streamld/mirror",

@@ -176,12 +176,12 @@ describe("tickets", () => {
     test("a reader that says where it was takes its seat over, and the connection before ends", async () => {
       const ticket = await ticketFor(gateway);
       const first = await openSse(gateway, live(ticket, "&after=0"));
-      assert.equal((await first.message()).id, "1");
+      assert.equal((await first.message()).frame.cursor, 1);
 
       const second = await openSse(gateway, live(ticket), { headers: { "last-event-id": "1" } });
 
       assert.equal((await second.message()).frame.cursor, 2);
-      assert.equal(await within(first.ended, "the end of the first"), "end");
+      assert.equal(await within(first.ended, "the end of the first"), "cut");
       assert.equal((await tryLive(ticket)).status, 401);
       second.close();
     });
@@ -251,7 +251,7 @@ describe("tickets", () => {
     const stream = await openSse(gateway, live(used));
     await stream.named("position");
 
-    assert.equal(await within(stream.ended, "the end of the event stream"), "end");
+    assert.equal(await within(stream.ended, "the end of the event stream"), "cut");
 
     assert.equal((await tryLive(used, { "last-event-id": "1" })).status, 401);
     assert.equal((await tryLive(unused)).status, 401);
@@ -362,7 +362,7 @@ describe("tickets and the operator", () => {
 
     gateway.signal("SIGHUP");
 
-    assert.equal(await within(stream.ended, "the end of the event stream"), "end");
+    assert.equal(await within(stream.ended, "the end of the event stream"), "cut");
     for (const [ticket, id] of [
       [used, "0"],
       [unused, ""],

@@ -33,7 +33,9 @@ describe("parameters", () => {
       }
     }
     assert.equal((await get(at("numbers", "/events?limit=2147483648"))).json.events.length, 3);
-    const both = await get(at("numbers", "/events?after=9007199254740991&limit=9007199254740991"));
+    const largest = at("numbers", "/events?after=9007199254740991&limit=9007199254740991");
+    assert.equal((await get(largest)).json.reason, "ahead");
+    const both = await get(`${largest}&strict=false`);
     assert.deepEqual([both.status, both.json.events], [200, []]);
     for (const value of ["", "abc", "-1", "1e1", "00"]) {
       assertProblem(await get(at("numbers", `/events?wait=${value}`)), 400, "invalid-parameter", `wait=${value}`);

@@ -113,6 +113,7 @@ describe("readers of a store that was put back", () => {
 
   test("a browser that comes back by itself is not served from another log", async (t) => {
     await fill(gateway, "browser", 10);
+    const { epoch } = await streamInfo(gateway, "browser");
     const source = new EventSource(`${gateway.base}${at("browser", "/events?after=9")}`);
     t.after(() => source.close());
     const seen = [];
@@ -123,7 +124,7 @@ describe("readers of a store that was put back", () => {
     await publish(gateway, "browser", "11");
 
     await until(() => source.readyState === EventSource.CLOSED, "its end");
-    assert.deepEqual(seen, ["10"]);
+    assert.deepEqual(seen, [`10.${epoch}`]);
   });
 
   test("a range that is being read is cut", async (t) => {

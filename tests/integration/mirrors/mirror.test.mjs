@@ -116,6 +116,6 @@ test("a reader that is ahead of the copy waits for it, but not for ever", async 
   await fill(origin, "s", 3);
 
   const reader = await opening;
-  assert.equal((await reader.message()).id, "3");
+  assert.equal((await reader.message()).frame.cursor, 3);
   reader.close();
 });

@@ -9,7 +9,8 @@ import { startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, fill, streamInfo } from "../../support/http.mjs";
 import { level, logs, onceSurveyed, ready, shows, startMirror } from "../../support/mirrors.mjs";
 import { bySql } from "../../support/retention.mjs";
-import { until } from "../../support/wait.mjs";
+import { openSse } from "../../support/sse.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 import { MirrorLink } from "./support/mirror_link.mjs";
 
@@ -75,7 +76,8 @@ test("a mirror that lags tells a reader that is ahead to retry, on every transpo
   for (const mirror of [middle, edge]) {
     assertProblem(await poll(mirror, 4002), 503, "store-unavailable");
     assert.equal((await call(mirror, "GET", `/ds/s?offset=0000000000004002_${epoch}`)).status, 503);
-    const events = await call(mirror, "GET", at("s", "/events?after=4002&gap=event"), { headers: { accept: "text/event-stream" } });
+    const events = await openSse(mirror, at("s", "/events?after=4002&gap=event"));
+    assert.equal(await within(events.ended, "the end of the event stream"), "cut");
     assert.match(events.text, /^retry: \d+\n\n$/);
     await withWs(mirror, "", async (client) => assert.match(JSON.stringify(await client.ask({ stream: "s", after: 4002 })), /store-unavailable/));
   }

@@ -6,10 +6,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
-import { fill, publish } from "../../support/http.mjs";
+import { call, fill, publish, subscriptionCount } from "../../support/http.mjs";
 import { exported, level, logs, startAgain, startMirror, succeeds } from "../../support/mirrors.mjs";
 import { psqlOk } from "../../support/postgres.mjs";
-import { connectReaders } from "../../support/restore.mjs";
+import { openReader } from "../../support/transports.mjs";
+import { until } from "../../support/wait.mjs";
 
 const tables = ["event", "journal", "journal_queue", "journal_head", "stream_head", "stream_identity"];
 const forEachTable = (statement) => `BEGIN ISOLATION LEVEL REPEATABLE READ; ${tables.map(statement).join(" ")} COMMIT;`;
@@ -25,7 +26,15 @@ test("copies survive the time in which the origin has no streams", async (t) => 
   await fill(origin, "forgotten", 1);
   const edge = await startMirror(t, origin, undefined, { engine: "sqlite" });
   await level(edge, origin);
-  const readers = await connectReaders(t, edge, "intact", 1);
+  const request = { stream: "intact", after: 10, signals: false };
+  const readers = [
+    await openReader(edge, "SSE", request),
+    await openReader(edge, "SSE", { stream: ["intact", "other"], signals: false, headers: { "last-event-id": "intact=10" } }),
+    await openReader(edge, "WebSocket", request),
+  ];
+  for (const { close } of readers) t.after(close);
+  const poll = call(edge, "GET", "/streams/intact/events?after=10&wait=30", { fresh: true });
+  await until(async () => (await subscriptionCount(edge, "intact")) === readers.length + 1, "all readers");
 
   await psqlOk(origin.store, "DELETE FROM streamld.stream_identity;");
   await logs(edge, /cannot mirror the stream: the upstream has no such stream.*stream=intact/);
@@ -38,8 +47,12 @@ test("copies survive the time in which the origin has no streams", async (t) => 
   await startAgain(origin);
   await publish(origin, "intact", '"new"');
 
+  for (const { next } of readers) {
+    const { event } = await next();
+    assert.deepEqual([event?.sequence, event?.payload], [11, "new"]);
+  }
   // A long-poll has already returned, because the refused copy was stale.
-  for (const { next } of readers) assert.match(JSON.stringify(await next), /"sequence":11,.*"payload":"new"|"events":\[\].*"stale":true/);
+  assert.match((await poll).text, /"sequence":11,.*"payload":"new"|"events":\[\].*"stale":true/);
   await level(edge, origin);
   assert.deepEqual(await exported(edge), await exported(origin));
 });

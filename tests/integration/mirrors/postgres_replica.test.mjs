@@ -87,7 +87,8 @@ describe("a read replica", () => {
     await publish(writer, "table", 1, { query: "?key=a" });
     await publish(writer, "table", 2, { query: "?key=a" });
     await call(writer, "DELETE", at("table", "/events?through=1&keep-latest=true"));
-    await untilHead(replica, "table", 2);
+    await call(writer, "PUT", at("table", "/consumers/c"), { body: '{"offset":1}' });
+    await until(async () => (await get(replica, at("table", "/consumers/c"))).json.offset === 1, "the offset on the replica");
     assertProblem(await call(replica, "GET", at("table", "?sync=true")), 400, "invalid-parameter");
     const starts = ["after=0", "from=latest", "last=1", "since=1h", "key=a", "consumer=c"];
     const paths = [

@@ -202,7 +202,7 @@ describe("the end of the process", () => {
     assert.ok(read === null || [200, 503].includes(read.status));
     assert.equal(alive.status, 200, "alive all the while");
     assert.equal(late.status, 200, "EventSource gives up on an error status");
-    assert.equal(await within(late.ended, "the end of the late event stream"), "end");
+    assert.equal(await within(late.ended, "the end of the late event stream"), "cut");
     assert.ok(late.retry >= 1000 && late.retry <= 10_000, `${late.retry}`);
     assert.deepEqual(
       late.inbox.peek().filter((event) => event.data !== undefined && event.event === undefined),
@@ -214,7 +214,7 @@ describe("the end of the process", () => {
       assert.equal(answer.status, 200, answer.text);
       assert.deepEqual(answer.json.events, []);
     }
-    for (const stream of streams) assert.equal(await within(stream.ended, "an end"), "end");
+    for (const stream of streams) assert.equal(await within(stream.ended, "an end"), "cut");
     for (const socket of sockets) assert.equal(await socket.closeCode(), 1012);
     letGo();
     const end = await within(gateway.exited, "the end of the process");

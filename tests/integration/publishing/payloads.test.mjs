@@ -135,7 +135,7 @@ describe("payloads", () => {
       assert.equal(payloadText(lines[i].line), onOneLine(body), `NDJSON: ${row}`);
       assert.equal(payloadText(frames[i].text), onOneLine(body), `WebSocket: ${row}`);
       assert.equal(events[i].data, frames[i].text, `SSE is the same text: ${row}`);
-      assert.equal(events[i].id, `${i + 1}`);
+      assert.equal(events[i].id, `${i + 1}.${page.json.epoch}`);
       assert.ok(page.text.includes(onOneLine(body)) || page.text.includes(body), `page: ${row}`);
     }
     assert.equal(page.json.events.length, valid.length);
@@ -207,11 +207,11 @@ describe("payloads", () => {
     const socketText = await withSse(gateway, at("forged", "/events?after=0"), {}, async (stream) => {
       const event = await stream.message();
       assert.deepEqual(event.frame.event.payload, JSON.parse(forging));
-      assert.equal(event.lastEventId, "1");
+      assert.match(event.lastEventId, /^1\.[0-9a-f]{16}$/);
       return stream.text;
     });
     for (const line of socketText.split(/\r\n|\r|\n/)) {
-      assert.match(line, /^($|:|retry: \d+$|event: position$|id: \d+$|data: \{"@type")/, line);
+      assert.match(line, /^($|:|retry: \d+$|event: position$|id: \d+\.[0-9a-f]{16}$|data: \{"@type")/, line);
     }
   });
 });

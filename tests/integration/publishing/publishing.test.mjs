@@ -56,9 +56,10 @@ describe("publishing", () => {
         bySource.map(({ frame }) => frame),
         byWebSocket,
       );
+      const { epoch } = await streamInfo(gateway, "watched");
       assert.deepEqual(
         bySource.map(({ id }) => id),
-        ["1", "2", "3"],
+        [`1.${epoch}`, `2.${epoch}`, `3.${epoch}`],
       );
     });
   });

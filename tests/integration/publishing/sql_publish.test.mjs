@@ -25,7 +25,7 @@ describe("publishing by SQL", () => {
         const event = await stream.message();
         const frame = await socket.frame("plain");
         const [stored] = await readAll(gateway, "plain");
-        assert.deepEqual([event.id, frame.cursor, stored.sequence], ["1", 1, 1]);
+        assert.deepEqual([event.frame.cursor, frame.cursor, stored.sequence], [1, 1, 1]);
         assert.equal(payloadText(stored.line), '{"n": 1.0}');
         assert.equal(stored.contentType, undefined);
         assert.ok(Math.abs(stored.createdAt - Date.now() / 1000) < 30);

@@ -61,9 +61,9 @@ class Stream {
     return typeof this.history.at(-1) === "string";
   }
 
-  /** The IDs of the complete unnamed SSE events so far. */
+  /** The sequence numbers in the IDs of the complete unnamed SSE events so far. */
   get eventIds() {
-    return Array.from(this.text.matchAll(/(?<=\n\n)id: (\d+)\ndata:.*\n\n/g), (match) => Number(match[1]));
+    return Array.from(this.text.matchAll(/(?<=\n\n)id: (\d+)\.[0-9a-f]{16}\ndata:.*\n\n/g), (match) => Number(match[1]));
   }
 
   /** Waits until the history starts with `expected`, and fails as soon as it differs. */
