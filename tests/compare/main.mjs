@@ -10,6 +10,7 @@ import { PostgresServer } from "../support/postgres.mjs";
 import { generator } from "../support/random.mjs";
 import { until } from "../support/wait.mjs";
 import { compareDeletions } from "./deletions.mjs";
+import { hasEarlierDefaults, withExplicitOptions, withoutNewSignals } from "./earlier_defaults.mjs";
 import { createHistory } from "./history.mjs";
 import { drawRead, Recording } from "./reads.mjs";
 
@@ -45,7 +46,7 @@ class Side {
 
   constructor(gateway) {
     this.gateway = gateway;
-    this.witness = this.open({ path: "/events?match=*&safe=true", accept: "text/event-stream", role: "admin" });
+    this.witness = this.open({ transport: "SSE", path: "/events?match=*&gap=event", accept: "text/event-stream", role: "admin" });
   }
 
   open(read) {
@@ -67,15 +68,16 @@ class Side {
   }
 }
 
-async function assertSameBytes(ours, theirs) {
-  const differ = (a, b) => a.text !== b.text && !(a.dependsOnTiming && b.dependsOnTiming);
+async function assertSameBytes(ours, theirs, isEarlier) {
+  const textOf = ({ text, read }) => (isEarlier ? withoutNewSignals(text, read) : text);
+  const differ = (a, b) => a.text !== b.text && textOf(a) !== textOf(b) && !(a.dependsOnTiming && b.dependsOnTiming);
   const firstDifference = () => ours.recordings.findIndex((recording, index) => differ(recording, theirs.recordings[index]));
   try {
     await until(async () => firstDifference() < 0, "the same bytes", 10);
   } catch (error) {
     const index = firstDifference();
     console.log(ours.recordings[index].read);
-    assert.equal(ours.recordings[index].text, theirs.recordings[index].text);
+    assert.equal(textOf(ours.recordings[index]), textOf(theirs.recordings[index]));
     throw error;
   }
 }
@@ -101,27 +103,28 @@ async function compare(t, store) {
   const writer = await start({ store });
   const changes = await createHistory(writer, random);
   const sides = [new Side(await start({ store: writer.store })), new Side(await start({ store: writer.store, program: positionals[0] }))];
+  const isEarlier = await hasEarlierDefaults(sides[1].gateway);
   const onBoth = (action) => Promise.all(sides.map(action));
   const becomeIdle = () => onBoth((side) => until(() => side.isIdle(), "idle subscriptions"));
 
   for (const change of changes) {
     // One at a time, because the results can depend on what earlier reads have cached.
     for (let count = 0; count < readsPerChange; count += 1) {
-      const read = drawRead(random);
+      const read = isEarlier ? withExplicitOptions(drawRead(random)) : drawRead(random);
       await onBoth((side) => side.open(read));
       await becomeIdle();
     }
-    await assertSameBytes(...sides);
+    await assertSameBytes(...sides, isEarlier);
     const before = sides[0].witness.text;
     for (const recording of sides.flatMap((side) => side.recordings)) recording.hasWaited ||= recording.read.path && recording.text === "";
     await change();
     await onBoth((side) => until(() => side.witness.text !== before, "the change"));
     await becomeIdle();
-    await assertSameBytes(...sides);
+    await assertSameBytes(...sides, isEarlier);
   }
   await onBoth((side) => side.gateway.stop());
   await onBoth((side) => until(() => side.recordings.every((recording) => recording.hasEnded), "the shutdown"));
-  await assertSameBytes(...sides);
+  await assertSameBytes(...sides, isEarlier);
   await writer.stop();
   report(t, sides[0].recordings.slice(1));
 }

@@ -18,7 +18,8 @@ const sseOptions = [
   { gap: "event", position: "id" },
   { position: "id" },
   { position: "none" },
-  { disconnect: "event", id: "epoch" },
+  { disconnect: "event" },
+  { id: "sequence" },
 ];
 // A stream's own times would make the period depend on the clock, so the samples take theirs from the payload.
 const bucketOptions = [
