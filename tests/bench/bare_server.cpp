@@ -38,7 +38,8 @@ std::string to_websocket(std::string_view text) {
 }
 
 std::string to_sse(std::uint64_t number, std::string_view text) {
-    return "id: " + std::to_string(number) + "\ndata: " + std::string(text) + "\n\n";
+    const auto id = std::to_string(number) + ".56025f6640fd8636";
+    return "id: " + id + "\ndata: " + std::string(text) + "\n\n";
 }
 
 constexpr std::string_view websocket_head =

@@ -23,7 +23,8 @@ async function range(reader) {
   const items = [];
   await readEach(reader.connection, "NDJSON", reader.subscription, (item) => items.push(item));
   if (items.at(-1)?.isTransient) return;
-  if (!reader.match && items[0]?.event) reader.accounts[0].beginAt(items[0].event.sequence);
+  // Only a range with after=0 may skip trimmed events. Any other one must get a gap.
+  if (!reader.match && reader.subscription.after === 0 && items[0]?.event) reader.accounts[0].beginAt(items[0].event.sequence);
   for (const item of items) record(reader, item);
 }
 
