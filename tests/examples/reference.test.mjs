@@ -23,11 +23,14 @@ async function statusOf(page, options, path) {
 test("events.md: the examples, the diagram of compaction, and when a page reports a gap", async (t) => {
   const page = await runPage(t, "events.md");
 
-  assert.equal(await statusOf(page, "", "/streams/stock/events?after=1"), 200);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=0"), 200);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=0&strict=true"), 409);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=1"), 409);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=1&strict=false"), 200);
   assert.equal(await statusOf(page, "", "/streams/stock/events?after=1&wait=0"), 409);
   assert.equal(await statusOf(page, "", "/streams/stock/events?after=2&wait=0"), 200);
-  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99"), 200);
-  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99&strict=true"), 409);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99"), 409);
+  assert.equal(await statusOf(page, "", "/streams/stock/events?after=99&strict=false"), 200);
 
   const events = `${page.url()}/streams/compacted/events`;
   for (const key of ["tea", "milk", "tea", "tea", "rice", "rice", "salt"]) await fetch(`${events}?key=${key}`, { method: "POST", body: "{}" });
@@ -47,12 +50,13 @@ test("sse.md: the examples, the statuses that stop EventSource, event names, and
   const resumeAfter = (id) => statusOf(page, `-H 'Accept: text/event-stream' -H 'Last-Event-ID: ${id}'`, "/streams/orders/events");
 
   await fetch(`${page.url()}/streams/orders/events?through=1`, { method: "DELETE" });
-  const gap = await page.shell(`curl -H 'Accept: text/event-stream' '${page.url()}/streams/orders/events?after=0&safe=true'`);
-  assert.match(gap, /^event: gap\ndata: {"@type":"GapSignal",.*"reason":"trimmed"}$/m);
+  const gap = await page.shell(`curl -H 'Accept: text/event-stream' '${page.url()}/streams/orders/events?after=0&gap=event'`);
+  assert.match(gap, /^event: gap\nid: gap\.trimmed\.0\ndata: {"@type":"GapSignal",.*"reason":"trimmed"}$/m);
   assert.equal(await resumeAfter(0), 409);
+  assert.equal(await resumeAfter("gap.trimmed.0"), 409);
   assert.equal(await resumeAfter(2), 204);
 
-  const named = await page.shell(`curl '${page.url()}/streams/orders/events?last=1&event=key&format=payload&safe=true'`);
+  const named = await page.shell(`curl '${page.url()}/streams/orders/events?last=1&event=key&format=payload&gap=event'`);
   assert.match(named, /^event: eu\ndata: {"id":2}$/m);
 
   const events = `${page.url()}/streams/rows/events`;
