@@ -9,7 +9,8 @@ import { bearer } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call } from "../../support/http.mjs";
 import { signingKey, startKeyServer } from "../../support/key_server.mjs";
-import { until } from "../../support/wait.mjs";
+import { openSse } from "../../support/sse.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 const [oldKey, newKey] = [signingKey("old"), signingKey("new")];
@@ -31,7 +32,8 @@ test("before the first keys arrive, a token fails temporarily on every transport
 
   assertProblem(await send(token), 503, "store-unavailable");
   assertProblem(await send("not.a.token"), 401, "unauthorized");
-  const sse = await call(gateway, "GET", at("s", "/events"), { headers: { accept: "text/event-stream", ...bearer(token) } });
+  const sse = await openSse(gateway, at("s", "/events"), { headers: bearer(token) });
+  assert.equal(await within(sse.ended, "the end of the event stream"), "cut");
   assert.deepEqual([sse.status, /^retry: \d+/.test(sse.text)], [200, true]);
   await withWs(gateway, "", async (client) => {
     client.send({ "@type": "Authenticate", token });

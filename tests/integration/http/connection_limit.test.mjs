@@ -10,7 +10,8 @@ import { startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call } from "../../support/http.mjs";
 import { httpVersion } from "../../support/protocol.mjs";
 import { RawConnection } from "../../support/raw.mjs";
-import { until } from "../../support/wait.mjs";
+import { openSse } from "../../support/sse.mjs";
+import { until, within } from "../../support/wait.mjs";
 
 /** Connections that hold their places: each has had an answer. */
 async function takePlaces(gateway, count) {
@@ -35,7 +36,8 @@ describe("beyond the limit of connections", () => {
 
     assert.equal((await call(gateway, "GET", "/healthz", fresh)).status, 200);
     assert.equal((await call(gateway, "GET", "/metrics", fresh)).status, 200);
-    const stream = await call(gateway, "GET", at("full", "/events"), { ...fresh, headers: { accept: "text/event-stream" } });
+    const stream = await openSse(gateway, at("full", "/events"));
+    assert.equal(await within(stream.ended, "the end of the event stream"), "cut");
     assert.equal(stream.status, 200);
     assert.match(stream.text, /^retry: \d{4,5}\n\n$/);
     const refused = await call(gateway, "GET", at("full", "/events"), fresh);

@@ -28,7 +28,7 @@ describe("links", () => {
 
     assert.equal(location, "https://example.com/events/streams/made");
     assert.match(next, /^https:\/\/example\.com\/events\/streams\/a%20b\/events\?after=1&limit=1&epoch=/);
-    assert.match(stream, /<https:\/\/example\.com\/events\/streams\/a%20b\/events>/);
+    assert.match(stream, /<https:\/\/example\.com\/events\/streams\/a%20b\/events\?id=sequence>/);
     assert.match(stream, /<wss:\/\/example\.com\/events\/replication>/);
     assert.match(stream, /<https:\/\/example\.com\/events\/streamld\/context\.jsonld>/);
     assert.match(prefixed.stdout, /dashboard: https:\/\/example\.com\/events\/\n/);

@@ -130,15 +130,18 @@ describe("TLS", () => {
 
   // Last: it ends the gateway. curl reports an end without close_notify.
   test("the end of a stream is told from a cut", async () => {
-    const reading = run("curl", ["-sSN", "-k", curlVersion, "-H", "Accept: text/event-stream", `${gateway.base}/streams/live/events?after=0`]);
+    const url = `${gateway.base}/streams/live/events?after=0`;
+    const read = (query) => run("curl", ["-sSN", "-k", curlVersion, "-H", "Accept: text/event-stream", url + query]);
+    const [reading, aborted] = [read("&disconnect=event"), read("")];
     const count = async () => Number(/^streamld_readers\{transport="sse"\} (\d+)/m.exec(await ask("/metrics", "-k"))?.[1]);
-    await until(async () => (await count()) > 0, "the reader");
+    await until(async () => (await count()) === 2, "the readers");
 
     gateway.signal("SIGTERM");
 
     const { code, stdout, stderr } = await reading;
     assert.equal(code, 0, stderr);
     assert.match(stdout, /"n":1/);
+    assert.notEqual((await aborted).code, 0);
     await gateway.exited;
   });
 });
