@@ -42,6 +42,6 @@ export const patternReaders = {
   pages: byRequests("page", { limit: 300 }),
   "long-polls": byRequests("long-poll", { limit: 700, wait: 0 }),
   "a range": byRequests("NDJSON"),
-  "an event stream": (gateway, match, after) => untilCaughtUp(gateway, "SSE", { match, signals: false, headers: { "last-event-id": after } }),
+  "an event stream": (gateway, match, after) => untilCaughtUp(gateway, "SSE", { match, headers: { "last-event-id": after } }),
   "a WebSocket": (gateway, match, after) => untilCaughtUp(gateway, "WebSocket", { match, after }),
 };

@@ -5,6 +5,9 @@ import { openRequest, usesHttp2 } from "./protocol.mjs";
 import { RawConnection } from "./raw.mjs";
 import { Inbox, within } from "./wait.mjs";
 
+/** Removes the epochs from the event IDs in `text`, for a test that is about their cursors. */
+export const withoutEpochs = (text) => text.replace(/\.[0-9a-f]{16}\b/g, "");
+
 /** Calls onBlock({event, id, data, retry}) per dispatched event and onComment(text). Keeps every line it saw. */
 export class SseParser {
   #decoder = new StringDecoder("utf8");
