@@ -81,16 +81,18 @@ describe("a stale stream", () => {
     }
   });
 
-  test("a new subscription is told before it has caught up, but only if it asks", async () => {
+  test("a new subscription is told before it has caught up, unless it has no named events", async () => {
     const table = await capturedTable(gateway, "late");
     await table.drop();
     const firstEvent = (query) => withSse(gateway, `/events?${query}`, {}, async (reader) => (await reader.next()).event);
     for (const source of ["stream=late", "match=lat*"]) {
-      assert.equal(await firstEvent(`${source}&safe=true`), "staleness");
-      assert.equal(await firstEvent(source), "position");
+      assert.equal(await firstEvent(source), "staleness");
+      assert.equal(await firstEvent(`${source}&format=payload&gap=event`), "staleness");
+      assert.equal(await firstEvent(`${source}&format=payload`), undefined);
     }
 
     await withWs(gateway, "?stream=late&after=0", async (socket) => {
+      assert.deepEqual(await socket.next(), { "@type": "Staleness", stream: "late", stale: true });
       assert.equal((await socket.next())["@type"], "ReplicationFrame");
       const { ref } = await socket.ask({ stream: "late" });
       assert.deepEqual(await socket.next(), { "@type": "Staleness", stream: "late", stale: true, ref });
@@ -102,7 +104,7 @@ describe("a stale stream", () => {
   test("a pattern reveals nothing about a stream that the token may not read", async (t) => {
     const closed = await startClosedGateway(t, { owner: { subscribe: ["private"] }, guest: { subscribe: ["public"] } }, args);
     await (await capturedTable(closed, "private")).drop();
-    const firstEvent = (role) => withSse(closed, "/events?match=p*&safe=true", { headers: as(role) }, async (reader) => (await reader.next()).event);
+    const firstEvent = (role) => withSse(closed, "/events?match=p*", { headers: as(role) }, async (reader) => (await reader.next()).event);
 
     assert.equal(await firstEvent("owner"), "staleness");
     assert.equal(await firstEvent("guest"), "position");

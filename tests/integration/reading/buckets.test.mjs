@@ -48,15 +48,16 @@ describe("buckets", () => {
   test("series beyond the limit are omitted with a reason, and the others stay whole", async () => {
     await fill(gateway, "many", 51);
     await fill(gateway, "many", 51);
-    const { json, headers } = await read("many", "by=/n");
+    const { json, headers } = await read("many", "by=/n&limit=50");
     assert.deepEqual([json.series.length, countOf(json), json.incomplete], [50, 100, ["series-omitted"]]);
     assert.equal(headers["streamld-incomplete"], "series-omitted");
     assert.equal((await read("many", "by=/n&limit=51")).json.incomplete, undefined);
   });
 
-  test("a series with oversized labels is omitted with a reason", async () => {
+  test("a series with oversized labels is refused, or with `limit` omitted with a reason", async () => {
     await publishBatch(gateway, "labels", [{ n: "x".repeat(4096) }, { n: "x" }]);
-    const { json } = await read("labels", "by=/n");
+    assert.match(assertProblem(await read("labels", "by=/n"), 400, "invalid-parameter").detail, /labels of more than 4096 bytes/);
+    const { json } = await read("labels", "by=/n&limit=200");
     assert.deepEqual([countOf(json), json.incomplete], [1, ["series-omitted"]]);
   });
 

@@ -101,12 +101,12 @@ describe("consumers", () => {
     }
   });
 
-  test("reading on from a consumer's offset that was trimmed shows the hole", async () => {
+  test("with strict=false, a page after a trimmed offset shows the hole", async () => {
     await fill(gateway, "cons-trim", 10);
     await save("cons-trim", 2);
     await call(gateway, "DELETE", at("cons-trim", "/events?through=6"));
 
-    const page = (await call(gateway, "GET", at("cons-trim", "/events?consumer=c"))).json;
+    const page = (await call(gateway, "GET", at("cons-trim", "/events?consumer=c&strict=false"))).json;
 
     assert.deepEqual([page.after, page.oldestAvailable, page.events[0].sequence], [2, 7, 7]);
   });

@@ -260,10 +260,10 @@ describe("cursor verdicts", () => {
     });
   }
 
-  test("a read never fails for its cursor, but for a foreign epoch", async () => {
+  test("a page with strict=false gets a gap only for a foreign epoch", async () => {
     for (const [stream, after, which, verdict] of table) {
       const epoch = epochOf(stream, which);
-      const answer = await call(gateway, "GET", at(stream, `/events?after=${after}${epoch ? `&epoch=${epoch}` : ""}`));
+      const answer = await call(gateway, "GET", at(stream, `/events?strict=false&after=${after}${epoch ? `&epoch=${epoch}` : ""}`));
       const row = `${stream} after ${after}, epoch ${which}: ${answer.text}`;
 
       if (stream === "never") {
@@ -279,6 +279,17 @@ describe("cursor verdicts", () => {
         assertSequences(answer.json.events, begin + 1, Math.max(head, begin), row);
         assert.equal(answer.json.next, Math.max(after, head), row);
       }
+    }
+  });
+
+  test("a page with a cursor above 0 gets the same gap as a subscription", async () => {
+    for (const [stream, after, which, verdict] of table.filter(([stream, after]) => stream !== "never" && after > 0)) {
+      const epoch = epochOf(stream, which);
+      const { status, json } = await call(gateway, "GET", at(stream, `/events?after=${after}${epoch ? `&epoch=${epoch}` : ""}`));
+      const row = `${stream} after ${after}, epoch ${which}`;
+
+      if (verdict === "resolvable") assert.equal(status, 200, row);
+      else assert.deepEqual([status, json], [409, expectedGap(stream, verdict)], row);
     }
   });
 

@@ -37,9 +37,16 @@ describe("incomplete reads", () => {
     const common = { "last=3": undefined, "last=4": "trimmed", "last=1&key=a": undefined, "last=2&key=a": "trimmed", "since=-1h": "trimmed" };
     const tables = { "from=latest": "rows-lost", "from=latest&key=a": undefined, "from=latest&key=b": "rows-lost" };
     await assertReasons("edge*", { ...common, ...tables });
-    await assertReasons("edge", { ...common, ...tables, "": "trimmed", "after=1": "trimmed", "after=2": undefined, "from=snapshot": "trimmed" });
+    await assertReasons("edge", {
+      ...common,
+      ...tables,
+      "": "trimmed",
+      "after=1&strict=false": "trimmed",
+      "after=2": undefined,
+      "from=snapshot": "trimmed",
+    });
     await assertReasons("edge", { "before=5&limit=2": undefined, "before=5&limit=3": "trimmed", "before=1": undefined });
-    assert.equal((await page("edge", "after=9&strict=true")).json.reason, "ahead");
+    assert.equal((await page("edge", "after=9")).json.reason, "ahead");
   });
 
   test("a kept event shows that a later period is whole", async () => {
@@ -51,7 +58,7 @@ describe("incomplete reads", () => {
 
     await assertReasons("kept", { [`since=${createdAtMs + 1}`]: undefined, [`since=${createdAtMs}`]: "compacted", "from=latest": undefined });
     await trim("kept", 1);
-    await assertReasons("kept", { "": "trimmed, compacted", "after=1": "compacted" });
+    await assertReasons("kept", { "": "trimmed, compacted", "after=1&strict=false": "compacted" });
   });
 
   test("a stream that was created again has lost nothing, also at a new mirror", async (t) => {
@@ -67,7 +74,7 @@ describe("incomplete reads", () => {
         "since=-1h": undefined,
         "from=latest": undefined,
       });
-    await assertReasons("again", { "after=1": "trimmed" });
+    await assertReasons("again", { "after=1&strict=false": "trimmed" });
 
     const mirror = await startMirror(t, gateway);
     await ready(mirror);

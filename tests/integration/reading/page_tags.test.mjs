@@ -60,7 +60,7 @@ describe("the ETag of a page", () => {
   })) {
     test(`a ${name} changes it`, async () => {
       await fill(gateway, name, 9);
-      await assertInvalidates([at(name, "/events?after=3&limit=2"), at(name, "/events?last=2&format=cloudevents")], () => change(name));
+      await assertInvalidates([at(name, "/events?after=3&limit=2&strict=false"), at(name, "/events?last=2&format=cloudevents")], () => change(name));
     });
   }
 

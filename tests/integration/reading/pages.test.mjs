@@ -41,7 +41,7 @@ describe("pages", () => {
     assert.equal(answer.json.next, 7);
   });
 
-  test("a page begins at the first surviving event, says so, and never fails for its cursor", async () => {
+  test("a page begins at the first surviving event, and with strict=false accepts a cursor beyond the head", async () => {
     await fill(gateway, "trimmed-page", 100, 80);
 
     const seen = [];
@@ -54,7 +54,7 @@ describe("pages", () => {
       seen.push(...page.events.map((event) => event.sequence));
       after = page.next;
     } while (page.next < page.head);
-    const beyond = (await call(gateway, "GET", at("trimmed-page", "/events?after=500"))).json;
+    const beyond = (await call(gateway, "GET", at("trimmed-page", "/events?after=500&strict=false"))).json;
 
     assertDense(seen, 81, 100);
     assert.deepEqual([beyond.events, beyond.after, beyond.next, beyond.head], [[], 500, 500, 100]);

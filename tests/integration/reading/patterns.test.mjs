@@ -236,7 +236,7 @@ test("streams that the token may not read are left out without a word", async (t
   });
   await withSse(gateway, "/events?match=t.*", { headers: as("ours") }, async (events) => {
     gateway.revoke("ours");
-    assert.equal(await within(events.ended, "the end"), "end");
+    assert.equal(await within(events.ended, "the end"), "cut");
   });
 });
 
@@ -247,7 +247,7 @@ test("a position outlasts a restart, but no restore", async (t) => {
   const position = await withSse(gateway, "/events?match=r.*", {}, async (events) => {
     const { id } = await events.named("position");
     await gateway.stop();
-    assert.equal(await events.ended, "end");
+    assert.equal(await events.ended, "cut");
     return id;
   });
   await gateway.start();

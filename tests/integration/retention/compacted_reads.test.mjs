@@ -75,7 +75,8 @@ describe("a compacted stream", () => {
       await table.frames("hidden", 4);
       await withWs(gateway, "?stream=hidden&after=0", async (plain) => assert.equal((await plain.typed("GapSignal")).oldestAvailable, 4));
     });
-    assert.deepEqual(sequencesOf(await readAll(gateway, "hidden")), [4]);
+    assert.deepEqual(sequencesOf(await readAll(gateway, "hidden", { after: 0 })), [4]);
+    assert.deepEqual(sequencesOf((await get("hidden", "")).json.events), [4]);
     assert.deepEqual((await get("hidden", "last=1&key=a")).json.events, []);
   });
 
@@ -158,10 +159,10 @@ describe("a compacted stream", () => {
   test("reports a trimmed snapshot until there is a new one", async () => {
     const assertFlag = async (expected) => {
       const starts = [
-        (await get("doc", "from=snapshot")).json,
-        (await get("doc", "from=snapshot&wait=0")).json,
+        (await get("doc", "from=snapshot&strict=false")).json,
+        (await get("doc", "from=snapshot&strict=false&wait=0")).json,
         await withWs(gateway, "", (socket) => socket.ask({ stream: "doc", from: "snapshot" })),
-        await withSse(gateway, at("doc", "/events?from=snapshot"), {}, async (events) => JSON.parse((await events.named("position")).data)),
+        await withSse(gateway, at("doc", "/events?from=snapshot&gap=event"), {}, async (events) => JSON.parse((await events.named("position")).data)),
       ];
       assert.deepEqual(
         starts.map((start) => start.snapshotTrimmed),

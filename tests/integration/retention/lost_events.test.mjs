@@ -63,7 +63,7 @@ describe("a reader and events that are gone", { concurrency: true }, () => {
       assert.equal(await publish(gateway, stream, {}), 6);
       const { epoch } = await streamInfo(gateway, stream);
       const now = { epoch, head: 6, oldestAvailable: 6 };
-      await expectOnReturn(stream, { after: 2 }, { read: 6, subscription: { reason: "trimmed", ...now } });
+      await expectOnReturn(stream, { after: 2 }, { read: { reason: "trimmed", ...now } });
       for (const after of [2, 5]) await expectOnReturn(stream, { after, epoch: old }, { read: { reason: "epoch", ...now } });
       await expectOnReturn(stream, { after: 5, epoch }, { read: 6 });
     });
@@ -92,7 +92,7 @@ describe("a reader and events that are gone", { concurrency: true }, () => {
     await setRule(gateway, "trimmed", { count: 2 });
     await until(async () => (await ruleOf(gateway, "trimmed")).removed.events === 3, "the trim");
 
-    await expectOnReturn("trimmed", { after: 2, epoch }, { read: 4, subscription: { reason: "trimmed", epoch, head: 5, oldestAvailable: 4 } });
+    await expectOnReturn("trimmed", { after: 2, epoch }, { read: { reason: "trimmed", epoch, head: 5, oldestAvailable: 4 } });
     await expectOnReturn("trimmed", { after: 3, epoch }, { read: 4 });
     await publish(gateway, "trimmed", {});
     await present.inbox.take((item) => item.event?.sequence === 6, "who was there reads on");

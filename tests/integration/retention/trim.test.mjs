@@ -125,7 +125,7 @@ test("a start that another gateway trimmed is a 409 here, too", async (t) => {
   // A reader keeps what the first gateway knows of the stream in its memory.
   const keeper = await RawConnection.open(first.port);
   keeper.write(`GET /events?stream=shared&after=1999 HTTP/1.1\r\nHost: 127.0.0.1:${first.port}\r\n\r\n`);
-  await keeper.takeThrough("id: 2000\n", "the newest event");
+  await keeper.takeThrough("id: 2000.", "the newest event");
   assert.equal((await call(second, "DELETE", at("shared", "/events?through=1500"))).status, 200);
 
   const answer = await call(first, "GET", at("shared", "/events?after=10"), {

@@ -10,7 +10,7 @@ import { EventSource } from "eventsource";
 import { program, sharedGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, at, call, fill, publish, streamInfo } from "../../support/http.mjs";
 import { run } from "../../support/process.mjs";
-import { openSse, withSse } from "../../support/sse.mjs";
+import { openSse, withoutEpochs, withSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
@@ -28,7 +28,7 @@ async function drain(events) {
     const one = await events.next();
     if (one.event === "end") {
       assert.equal(await within(events.ended, "the end of the response"), "end");
-      return { numbers, end: { id: one.lastEventId, ...JSON.parse(one.data) } };
+      return { numbers, end: { id: withoutEpochs(one.lastEventId), ...JSON.parse(one.data) } };
     }
     if (one.event === undefined) numbers.push(JSON.parse(one.data).cursor);
   }
@@ -165,11 +165,11 @@ describe("an event stream's end", () => {
     await closeWith("forms", "2");
     const { epoch } = await streamInfo(gateway, "forms");
     for (const [query, id] of [
-      ["position=none&gap=event", "2"],
-      ["gap=event&heartbeat=event", "2"],
-      ["id=epoch", `2.${epoch}`],
-      ["key=none", "2"],
-      ["format=ld%2Bjson", "2"],
+      ["position=none&gap=event", `2.${epoch}`],
+      ["gap=event&heartbeat=event", `2.${epoch}`],
+      ["id=sequence", "2"],
+      ["key=none", `2.${epoch}`],
+      ["format=ld%2Bjson", `2.${epoch}`],
     ]) {
       const events = await openSse(gateway, at("forms", `/events?after=0&${query}`));
       const end = await events.named("end");
@@ -190,9 +190,9 @@ describe("an event stream's end", () => {
       const events = await openSse(gateway, at("plain", `/events?after=2&${query}`));
       assert.equal(await within(events.ended, "the end of the response"), "end");
       assert.doesNotMatch(events.text, /event:|data:/, query);
-      assert.equal(events.parser.lastEventId, "2");
+      assert.equal(withoutEpochs(events.parser.lastEventId), "2");
 
-      const back = await openSse(gateway, at("plain", `/events?${query}`), { headers: { "last-event-id": "2" } });
+      const back = await openSse(gateway, at("plain", `/events?${query}`), { headers: { "last-event-id": events.parser.lastEventId } });
       assert.equal(back.status, 204, query);
       back.close();
     }
@@ -207,7 +207,7 @@ describe("an event stream's end", () => {
       await closeWith("second", "3");
 
       const second = await events.named("end");
-      assert.deepEqual([second.body.stream, second.body.cursor, second.id], ["second", 3, "first=2&second=3"]);
+      assert.deepEqual([second.body.stream, second.body.cursor, withoutEpochs(second.id)], ["second", 3, "first=2&second=3"]);
       assert.equal(await within(events.ended, "the end of the response"), "end");
 
       const path = "/events?stream=first&stream=second";
@@ -232,7 +232,7 @@ describe("an event stream's end", () => {
 
       await until(() => source.readyState === EventSource.CLOSED, "the source has given up");
 
-      assert.deepEqual(seen, ["1", "2", "3", "end 3"]);
+      assert.deepEqual(seen.map(withoutEpochs), ["1", "2", "3", "end 3"]);
     } finally {
       source.close();
     }

@@ -35,9 +35,10 @@ describe("long-poll", () => {
     await until(async () => (await subscriptionCount(gateway, "cached")) === 2, "two long-polls");
     await fill(gateway, "cached", 4, 3);
 
-    const { json } = await poll("cached", "after=1");
+    const { json } = await poll("cached", "after=1&strict=false");
 
     assert.deepEqual([json.events.map((event) => event.sequence), json.oldestAvailable], [[4, 5], 4]);
+    assert.equal((await poll("cached", "after=1")).json.reason, "trimmed");
     await publish(gateway, "cached", "0", { query: "?key=last" });
     await Promise.all(waiting);
   });

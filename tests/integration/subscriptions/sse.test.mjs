@@ -9,7 +9,7 @@ import { EventSource } from "eventsource";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, at, call, fill, publish, streamInfo, subscriptionCount, tokens } from "../../support/http.mjs";
 import { exchangeRaw, RawConnection } from "../../support/raw.mjs";
-import { openSse, withSse } from "../../support/sse.mjs";
+import { openSse, withoutEpochs, withSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 
 describe("server-sent events", () => {
@@ -29,7 +29,7 @@ describe("server-sent events", () => {
       assert.equal(stream.headers["content-encoding"], undefined);
       assert.equal(position.event, "position");
       assert.equal(position.id, "0");
-      assert.deepEqual(JSON.parse(position.data), { "@type": "Position", cursor: 0 });
+      assert.deepEqual(JSON.parse(position.data), { "@type": "Position", cursor: 0, head: 0 });
       assert.ok(stream.retry >= 1500 && stream.retry <= 2500, `${stream.retry}`);
     });
   });
@@ -57,10 +57,10 @@ describe("server-sent events", () => {
     await publish(gateway, "shape", '{"a": 1}');
     await withSse(gateway, at("shape", "/events?after=0"), {}, async (stream) => {
       await stream.message();
-      const block = stream.text.slice(stream.text.indexOf("id: 1\n"));
+      const block = stream.text.slice(stream.text.indexOf("id: 1."));
       assert.match(
         block,
-        /^id: 1\ndata: \{"@type":"ReplicationFrame","cursor":1,"event":\{"@type":"EventEnvelope","streamId":"shape","sequence":1,"isSnapshot":false,"createdAt":\d+,"createdAtMs":\d+,"payload":\{"a": 1\}\}\}\n\n$/,
+        /^id: 1\.[0-9a-f]{16}\ndata: \{"@type":"ReplicationFrame","cursor":1,"event":\{"@type":"EventEnvelope","streamId":"shape","sequence":1,"isSnapshot":false,"createdAt":\d+,"createdAtMs":\d+,"payload":\{"a": 1\}\}\}\n\n$/,
       );
     });
   });
@@ -68,11 +68,11 @@ describe("server-sent events", () => {
   test("without a start it is a live tail, and every event has its id", async () => {
     await fill(gateway, "tail", 3);
     await withSse(gateway, at("tail", "/events"), {}, async (stream) => {
-      assert.equal((await stream.named("position")).id, "3");
+      assert.equal(withoutEpochs((await stream.named("position")).id), "3");
       for (const n of [4, 5]) {
         await publish(gateway, "tail", { n });
         const event = await stream.message();
-        assert.deepEqual([event.id, event.frame.cursor], [`${n}`, n]);
+        assert.deepEqual([withoutEpochs(event.id), event.frame.cursor], [`${n}`, n]);
       }
     });
   });
@@ -93,7 +93,7 @@ describe("server-sent events", () => {
     ]) {
       await withSse(gateway, at("starts", `/events?${query}`), {}, async (stream) => {
         const start = await stream.named("position");
-        if (position) assert.equal(start.id, position, query);
+        if (position) assert.equal(withoutEpochs(start.id), position, query);
         assert.equal((await cursors(stream, 1))[0], first, query);
       });
     }
@@ -116,7 +116,7 @@ describe("server-sent events", () => {
     ]) {
       const headers = header === undefined ? {} : { "last-event-id": header };
       await withSse(gateway, at("precedence", `/events${query}`), { headers }, async (stream) => {
-        assert.equal((await stream.named("position")).id, `${first - 1}`, query);
+        assert.equal(withoutEpochs((await stream.named("position")).id), `${first - 1}`, query);
         assert.equal((await cursors(stream, 1))[0], first, `${query} ${header}`);
       });
     }
@@ -136,10 +136,10 @@ describe("server-sent events", () => {
     });
   });
 
-  test("id=epoch gives ids that know their log, and both forms are understood", async () => {
+  test("IDs have the epoch unless the request has id=sequence, and both forms resume", async () => {
     await fill(gateway, "epochs", 3);
     const { epoch } = await streamInfo(gateway, "epochs");
-    await withSse(gateway, at("epochs", "/events?after=1&id=epoch"), {}, async (stream) => {
+    await withSse(gateway, at("epochs", "/events?after=1"), {}, async (stream) => {
       assert.equal((await stream.named("position")).id, `1.${epoch}`);
       assert.deepEqual(
         (await stream.messages(2)).map(({ id }) => id),
@@ -147,11 +147,11 @@ describe("server-sent events", () => {
       );
     });
     for (const id of ["2", `2.${epoch}`]) {
-      for (const query of ["", "?id=epoch"]) {
+      for (const query of ["", "?id=epoch", "?id=sequence"]) {
         await withSse(gateway, at("epochs", `/events${query}`), { headers: { "last-event-id": id } }, async (stream) => {
           const event = await stream.message();
           assert.equal(event.frame.cursor, 3);
-          assert.equal(event.id, query ? `3.${epoch}` : "3");
+          assert.equal(event.id, query === "?id=sequence" ? "3" : `3.${epoch}`);
         });
       }
     }
@@ -159,13 +159,13 @@ describe("server-sent events", () => {
     assert.deepEqual([foreign.status, foreign.json.reason], [409, "epoch"]);
   });
 
-  test("with gap=event the first position tells the head, too", async () => {
+  test("the first position has the head", async () => {
     await fill(gateway, "heads a", 5);
     await fill(gateway, "heads/b", 3);
     const told = (path) => withSse(gateway, path, {}, async (stream) => (await stream.named("position")).body);
 
-    const one = await told(at("heads a", "/events?after=2&gap=event"));
-    const several = await told("/events?stream=heads+a&stream=heads%2Fb&after=1&gap=event");
+    const one = await told(at("heads a", "/events?after=2"));
+    const several = await told("/events?stream=heads+a&stream=heads%2Fb&after=1");
 
     assert.deepEqual(one, { "@type": "Position", cursor: 2, head: 5 });
     assert.deepEqual(several.cursors, { "heads a": 1, "heads/b": 1 });
@@ -175,8 +175,8 @@ describe("server-sent events", () => {
   test("behind events that a key hides the position is told at the head, not with a heartbeat", async () => {
     await fill(gateway, "hidden", 5);
     await withSse(gateway, at("hidden", "/events?after=0&key=rare"), {}, async (stream) => {
-      assert.equal((await stream.named("position")).id, "0");
-      assert.equal((await stream.named("position")).id, "5");
+      assert.equal(withoutEpochs((await stream.named("position")).id), "0");
+      assert.equal(withoutEpochs((await stream.named("position")).id), "5");
     });
   });
 
@@ -186,19 +186,19 @@ describe("server-sent events", () => {
     const path = "/events?stream=multi+a&stream=multi%2Fb";
     await withSse(gateway, `${path}&after=1`, {}, async (stream) => {
       const position = await stream.named("position");
-      assert.deepEqual(position.body, { "@type": "Position", cursors: { "multi a": 1, "multi/b": 1 } });
-      assert.deepEqual(Object.fromEntries(new URLSearchParams(position.id)), { "multi a": "1", "multi/b": "1" });
+      assert.deepEqual(position.body, { "@type": "Position", cursors: { "multi a": 1, "multi/b": 1 }, heads: { "multi a": 2, "multi/b": 3 } });
+      assert.deepEqual(Object.fromEntries(new URLSearchParams(withoutEpochs(position.id))), { "multi a": "1", "multi/b": "1" });
 
       const expected = { "multi a": 1, "multi/b": 1 };
       for (const event of await stream.messages(3)) {
         expected[event.frame.event.streamId] += 1;
         assert.equal(event.frame.cursor, expected[event.frame.event.streamId]);
-        const id = Object.fromEntries([...new URLSearchParams(event.id)].map(([name, n]) => [name, Number(n)]));
+        const id = Object.fromEntries([...new URLSearchParams(withoutEpochs(event.id))].map(([name, n]) => [name, Number(n)]));
         assert.deepEqual(id, expected);
       }
       await publish(gateway, "multi/b", {});
       const last = await stream.message();
-      assert.deepEqual(Object.fromEntries(new URLSearchParams(last.id)), { "multi a": "2", "multi/b": "4" });
+      assert.deepEqual(Object.fromEntries(new URLSearchParams(withoutEpochs(last.id))), { "multi a": "2", "multi/b": "4" });
     });
     await withSse(gateway, path, { headers: { "last-event-id": "multi+a=1&multi%2Fb=3" } }, async (stream) => {
       const frames = (await stream.messages(2)).map(({ frame }) => [frame.event.streamId, frame.cursor]);
@@ -209,11 +209,11 @@ describe("server-sent events", () => {
     });
   });
 
-  test("over several streams id=epoch names each log", async () => {
+  test("over several streams an ID has the epoch of each", async () => {
     await fill(gateway, "me-a", 1);
     await fill(gateway, "me-b", 1);
     const epochs = { "me-a": (await streamInfo(gateway, "me-a")).epoch, "me-b": (await streamInfo(gateway, "me-b")).epoch };
-    const path = "/events?stream=me-a&stream=me-b&id=epoch";
+    const path = "/events?stream=me-a&stream=me-b";
     let id;
     await withSse(gateway, `${path}&after=0`, {}, async (stream) => {
       id = (await stream.messages(2)).at(-1).id;
@@ -274,7 +274,7 @@ describe("server-sent events", () => {
     const second = new EventSource(url(`after=${gap.oldestAvailable - 1}&gap=event`));
     t.after(() => second.close());
     const seen = [];
-    second.onmessage = (event) => seen.push(Number(event.lastEventId));
+    second.onmessage = (event) => seen.push(JSON.parse(event.data).cursor);
     await until(() => seen.length === 3, "three events");
     assert.deepEqual(seen, [4, 5, 6]);
   });

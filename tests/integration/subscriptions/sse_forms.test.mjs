@@ -14,7 +14,7 @@ import { httpVersion } from "../../support/protocol.mjs";
 import { CutProxy } from "../../support/proxy.mjs";
 import { exchangeRaw } from "../../support/raw.mjs";
 import { letLook, renewEpochs } from "../../support/restore.mjs";
-import { openSse, withSse } from "../../support/sse.mjs";
+import { openSse, withoutEpochs, withSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 
 describe("forms of event streams", () => {
@@ -30,16 +30,16 @@ describe("forms of event streams", () => {
   test("position=id and position=none tell the place without an event", async () => {
     await fill(gateway, "places", 3);
     for (const [form, first] of [
-      ["id", /^retry: \d+\nid: 3\n\n$/],
-      ["none", /^retry: \d+\nid: 3\n$/],
+      ["id", /^retry: \d+\nid: 3\.\w{16}\n\n$/],
+      ["none", /^retry: \d+\nid: 3\.\w{16}\n$/],
     ]) {
       await withSse(gateway, at("places", `/events?position=${form}`), {}, async (stream) => {
-        await until(() => stream.text.includes("id: 3\n"), "the place");
+        await until(() => withoutEpochs(stream.text).includes("id: 3\n"), "the place");
         assert.match(stream.text.replace(/^:\n/gm, ""), first, form);
       });
       await withSse(gateway, at("places", `/events?position=${form}&after=1`), {}, async (stream) => {
         assert.deepEqual(
-          (await stream.messages(2)).map(({ id }) => id),
+          (await stream.messages(2)).map(({ id }) => withoutEpochs(id)),
           ["2", "3"],
         );
       });
@@ -50,7 +50,7 @@ describe("forms of event streams", () => {
     await withSse(gateway, at("blocks", "/events?position=none&key=a"), {}, async (stream) => {
       await until(() => stream.text.includes("id: 0\n"), "the place");
       await publish(gateway, "blocks", 1, { query: "?key=b" });
-      await until(() => stream.text.includes("id: 1\n"), "the place that has moved");
+      await until(() => withoutEpochs(stream.text).includes("id: 1\n"), "the place that has moved");
       await publish(gateway, "blocks", 2, { query: "?key=a" });
       await stream.message();
       assert.equal(stream.text.split("\n\n").length, 2, JSON.stringify(stream.text));
@@ -64,7 +64,7 @@ describe("forms of event streams", () => {
       const events = [];
       while (events.length < 2) {
         const event = await stream.next();
-        if (event.data !== undefined) events.push([event.event, event.id, event.data]);
+        if (event.data !== undefined) events.push([event.event, withoutEpochs(event.id), event.data]);
       }
       assert.deepEqual(events, [
         [undefined, "1", '{"a": 1}'],
@@ -81,7 +81,7 @@ describe("forms of event streams", () => {
     const source = new EventSource(`${proxy.base}${at("plain-cut", "/events?format=payload&after=0")}`);
     t.after(() => source.close());
     const seen = [];
-    source.onmessage = ({ lastEventId }) => seen.push(lastEventId);
+    source.onmessage = ({ lastEventId }) => seen.push(withoutEpochs(lastEventId));
     await until(() => seen.length === 1, "the first event");
 
     proxy.cut();
@@ -114,7 +114,7 @@ describe("forms of event streams", () => {
     await fill(gateway, "gap-cut", 3);
     const path = at("gap-cut", "/events?format=payload");
     const stream = await openSse(gateway, path);
-    await until(() => stream.text.includes("id: 3\n"), "the place");
+    await until(() => withoutEpochs(stream.text).includes("id: 3\n"), "the place");
 
     await renewEpochs(gateway);
     await letLook(gateway);
@@ -142,17 +142,19 @@ describe("the end of an event stream", () => {
     await assert.rejects(within(readOn(), "the end"), /terminated|other side closed/);
   });
 
-  test("one that is over ends whole, and over HTTP/1.0 without chunks", async (t) => {
+  test("one with a `disconnect` event ends whole, and over HTTP/1.0 without chunks", async (t) => {
     const gateway = await startGateway(t, { args: unhurriedDrain });
     await publish(gateway, "over", 1);
+    const path = at("over", "/events?after=0&disconnect=event");
     const readings = ["1.0", "1.1"].map((version) =>
-      exchangeRaw(gateway, `GET ${at("over", "/events?after=0")} HTTP/${version}\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n`),
+      exchangeRaw(gateway, `GET ${path} HTTP/${version}\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n`),
     );
     await until(async () => (await subscriptionCount(gateway, "over")) === 2, "both readers");
 
     gateway.signal("SIGTERM");
 
-    for (const { text } of await Promise.all(readings)) assert.match(text, /^retry: .*"payload":1}}\n\nretry: \d+\n\n$/s);
+    for (const { text } of await Promise.all(readings))
+      assert.match(text, /^retry: .*"payload":1}}\n\nretry: \d+\n\nevent: disconnect\n[^\n]+\n\n$/s);
     await within(gateway.exited, "the end of the gateway");
   });
 });

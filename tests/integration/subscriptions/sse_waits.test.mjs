@@ -12,7 +12,7 @@ import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, at, fill, publish } from "../../support/http.mjs";
 import { CutProxy } from "../../support/proxy.mjs";
 import { scaled } from "../../support/scale.mjs";
-import { openSse, withSse } from "../../support/sse.mjs";
+import { openSse, withoutEpochs, withSse } from "../../support/sse.mjs";
 import { until, within } from "../../support/wait.mjs";
 
 describe("event streams over time", { concurrency: true }, () => {
@@ -36,13 +36,13 @@ describe("event streams over time", { concurrency: true }, () => {
         for (let n = 1; n <= 3; n += 1) await publish(gateway, "rare", { n }, { query: "?key=common" });
         let position;
         do position = await stream.named("position");
-        while (position.id !== "3");
+        while (withoutEpochs(position.id) !== "3");
         assert.deepEqual(position.body, { "@type": "Position", cursor: 3 });
         const comments = stream.comments;
         await until(() => stream.comments >= comments + 2, "two more heartbeats");
         assert.deepEqual(stream.inbox.peek(), [], "a position that has not moved is not told again");
         await publish(gateway, "rare", { n: 4 }, { query: "?key=rare" });
-        assert.equal((await stream.message()).id, "4");
+        assert.equal(withoutEpochs((await stream.message()).id), "4");
       });
     });
 
@@ -52,8 +52,8 @@ describe("event streams over time", { concurrency: true }, () => {
       t.after(() => source.close());
       const positions = [];
       const seen = [];
-      source.addEventListener("position", (event) => positions.push(event.lastEventId));
-      source.onmessage = (event) => seen.push(event.lastEventId);
+      source.addEventListener("position", (event) => positions.push(withoutEpochs(event.lastEventId)));
+      source.onmessage = (event) => seen.push(withoutEpochs(event.lastEventId));
       await until(() => positions.length >= 1, "the first position");
       for (let n = 1; n <= 3; n += 1) await publish(gateway, "rare-native", { n }, { query: "?key=common" });
       await until(() => positions.includes("3"), "the moved position");
@@ -95,7 +95,7 @@ describe("event streams over time", { concurrency: true }, () => {
       const urls = {
         single: `${proxy.base}${at("cuts-a", "/events?after=0")}`,
         several: `${proxy.base}/events?stream=cuts-a&stream=cuts-b&after=0`,
-        epochs: `${proxy.base}/events?stream=cuts-a&stream=cuts-b&after=0&id=epoch`,
+        bare: `${proxy.base}/events?stream=cuts-a&stream=cuts-b&after=0&id=sequence`,
       };
       const seen = {};
       for (const [name, url] of Object.entries(urls)) {
@@ -119,21 +119,21 @@ describe("event streams over time", { concurrency: true }, () => {
         await until(() => proxy.accepted >= connections + 3 || round === 0, "they come back");
       }
       await until(
-        () => seen.single["cuts-a"].at(-1) === head && names.every((name) => seen.several[name].at(-1) === head && seen.epochs[name].at(-1) === head),
+        () => seen.single["cuts-a"].at(-1) === head && names.every((name) => seen.several[name].at(-1) === head && seen.bare[name].at(-1) === head),
         "all have read to the end",
       );
 
       assertDense(seen.single["cuts-a"], 1, head, "single");
       for (const name of names) {
         assertDense(seen.several[name], 1, head, `several ${name}`);
-        assertDense(seen.epochs[name], 1, head, `epochs ${name}`);
+        assertDense(seen.bare[name], 1, head, `bare ${name}`);
       }
       assert.deepEqual(seen.single["cuts-b"], []);
     });
   });
 
   describe("event streams of a gateway that drains", () => {
-    test("they end by themselves, and a client comes back to the next gateway without loss", async (t) => {
+    test("they are aborted, and a client comes back to the next gateway without loss", async (t) => {
       const gateway = await startGateway(t, { args: unhurriedDrain });
       const { port } = gateway;
       await fill(gateway, "drained", 2);
@@ -146,7 +146,7 @@ describe("event streams over time", { concurrency: true }, () => {
       await until(() => seen.length === 2, "both events");
 
       gateway.signal("SIGTERM");
-      assert.equal(await within(stream.ended, "the end of the event stream"), "end");
+      assert.equal(await within(stream.ended, "the end of the event stream"), "cut");
       assert.equal((await within(gateway.exited, "the end of the gateway")).code, 0);
       await gateway.start("--listen", `127.0.0.1:${port}`);
       await publish(gateway, "drained", { n: 3 });

@@ -29,15 +29,18 @@ class StreamRead {
     this.gaps = seen.gaps.filter((gap) => !gap.stream || gap.stream === stream);
     const origin = request.start === "resume" && !reader.lacksEpoch ? before.bookmark : before;
     this.hasNewEpoch = origin.streams[stream].epoch !== after.streams[stream].epoch;
+    const hasCompacted = this.wanted.some(({ loss }) => loss === "compacted");
+    this.readsKept = Boolean(reader.includesKept) && request.start === "oldest" && !request.match && hasCompacted;
     this.wasRestored = origin.restores !== after.restores;
   }
 
   lossAtStart = ({ id }) => this.before.lossOf(id);
   lossAtEnd = ({ id }) => this.after.lossOf(id);
 
-  /** A subscriber without signals is owed no reason, but it is owed a gap if its cursor was trimmed. */
+  /** A WebSocket without a `ref` is not told that its history is short, but it is owed a gap if its cursor was trimmed. */
   wasTold(reason) {
-    if (this.reader.lacksSignals) return !hasCursor(this.request) && this.justifiesReason(reason, this.lossAtStart);
+    if (this.reader.lacksSignals && ["trimmed", "compacted"].includes(reason))
+      return !hasCursor(this.request) && this.justifiesReason(reason, this.lossAtStart);
     return this.seen.reasons.includes(reason) || this.seen.laterReasons.includes(reason);
   }
 
@@ -55,7 +58,7 @@ class StreamRead {
     if (seen.hasStopped && received.length === 0) return;
     if (this.snapshot?.loss && !this.wasTold("snapshot-trimmed")) yield "was not told that the snapshot was trimmed";
     const { isStale } = (reader.follows ? this.after : this.before).streams[stream];
-    if (isStale && !reader.lacksSignals && !this.wasTold("stale")) yield "was not told that the stream is stale";
+    if (isStale && !this.wasTold("stale")) yield "was not told that the stream is stale";
   }
 
   *wrongEvents() {
@@ -94,6 +97,10 @@ class StreamRead {
     });
   }
 
+  isRow({ id, key, deleted }) {
+    return Boolean(key) && !deleted && this.after.eventsOf(this.stream).findLast((event) => event.key === key)?.id === id;
+  }
+
   /** True if the reader was told of this missing event in a way that fits its loss. */
   isExplained(event) {
     const { reader, request, seen } = this;
@@ -105,6 +112,8 @@ class StreamRead {
     if ((request.match || reader.continuesAfterGap) && this.gaps.length > 0) return true;
     if (request.start === "latest" && event.id <= this.before.lastId)
       return [this.lossAtStart(event), loss].includes("trimmed") && this.wasTold("rows-lost");
+    // The reason `trimmed` covers what compaction has deleted, but not the rows that it has kept.
+    if (this.readsKept && loss === "compacted") return this.wasTold("trimmed") && !this.isRow(event);
     const reasonFor = (kind) => (kind === "compacted" ? "compacted" : "trimmed");
     if (this.lossAtStart(event) && this.wasTold(reasonFor(this.lossAtStart(event)))) return true;
     // A backward reader stops at the first loss, and does not ask for older events.
@@ -121,7 +130,7 @@ class StreamRead {
     const hasLostEvents = losses.includes("trimmed") || losses.includes("deleted");
     switch (reason) {
       case "trimmed":
-        return hasLostEvents;
+        return hasLostEvents || this.readsKept;
       case "compacted":
         // Compaction can pass a pattern's reader even after it has loaded its table.
         if (request.match && this.later.some((event) => lossOf(event) && event.wasCompacted)) return true;

@@ -41,6 +41,7 @@ const common = {
   continuesSearch: true,
   lacksEpoch: true,
   accepts: ({ start, filter }) => start !== "snapshot" && filter !== "removals",
+  includesKept: true,
 };
 
 /** @type {import("./readers.mjs").Reader[]} */

@@ -19,6 +19,7 @@ import { keepsTable } from "./model.mjs";
  * @property {boolean} [continuesAfterGap]
  * @property {boolean} [reloads] It starts over after a gap, and shows only the result.
  * @property {boolean} [startsSilently] Only its first event shows that it has started.
+ * @property {boolean} [includesKept] Without a start option, it begins with the events that compaction has kept.
  * @property {boolean} [isBackward]
  * @property {boolean} [lacksSignals]
  * @property {boolean} [lacksEpoch]
@@ -70,12 +71,12 @@ function resumeOptions(request, page, seen) {
   return { ...options, latestThrough: page.latestThrough ?? page.next, allowLostRows: seen.reasons.includes("rows-lost") || undefined };
 }
 
-async function plainPages(to, request, seen) {
-  let page = await readPage(to, pathOf(request, { ...request.options, limit }), seen);
+const plainPages = (strict) => async (to, request, seen) => {
+  let page = await readPage(to, pathOf(request, { ...request.options, limit, strict }), seen);
   while (page && (request.match ? !page.caughtUp : page.next < page.head)) {
-    page = await readPage(to, pathOf(request, resumeOptions(request, page, seen)), seen);
+    page = await readPage(to, pathOf(request, { ...resumeOptions(request, page, seen), strict }), seen);
   }
-}
+};
 
 async function longPolls(to, request, seen) {
   let page = await readPage(to, pathOf(request, { ...request.options, limit, wait: 0 }), seen);
@@ -97,7 +98,7 @@ async function backwardPages(to, request, seen) {
 async function range(to, request, seen) {
   const { items, response } = await readResponse(to, "NDJSON", { ...subject(request), ...request.options });
   if (response?.status !== 200) return record(seen, items[0]);
-  seen.notice(reasonsIn(response), response.headers["streamld-search"]);
+  seen.notice(reasonsIn(response));
   // The gateway reports a loss during a range by aborting the response.
   for (const item of items) record(seen, item.isTransient ? { gap: {} } : item);
 }
@@ -147,7 +148,7 @@ const subscriber = (transport, options, inspect) => async (to, request, seen) =>
     const first = await inbox.next();
     if (first.gap) return seen.gap(first.gap);
     assert.equal(first.type, "open", first.detail);
-    if (!options.signals) seen.notice();
+    if (transport === "WebSocket" && !options.ref) seen.notice();
     while (!seen.isDone) {
       const item = await inbox.next();
       if (item.message && inspect(item, seen, first)) return;
@@ -158,30 +159,35 @@ const subscriber = (transport, options, inspect) => async (to, request, seen) =>
   }
 };
 
-const sse = (safe = false) =>
-  subscriber("SSE", { signals: safe }, ({ message, sse: { name } }, seen, openItem) => {
-    assert.ok(safe || ["message", "position", "gap"].includes(name), `the unrequested event ${name}`);
+const sse = (gap) =>
+  subscriber("SSE", { signals: false, gap }, ({ message, sse: { name, id } }, seen, openItem) => {
+    assert.ok(["message", "position", "gap", "staleness"].includes(name), `the unrequested event ${name}`);
+    if (name === "gap" && id?.startsWith("gap.")) {
+      seen.gap(message);
+      seen.hasStopped = true;
+    }
     if (name !== "position" || seen.hasStarted) return;
     assert.deepEqual(message.incomplete, reasonsIn(openItem), "the field and the header differ");
-    seen.notice(message.incomplete, message.search);
+    seen.notice(message.incomplete);
   });
 
 const webSocket = ({ ref, isInUrl, endsAt }) =>
   subscriber("WebSocket", { signals: Boolean(ref), ref, inUrl: isInUrl }, ({ message }, seen) => {
     const type = message["@type"];
-    assert.ok(ref || ["ReplicationFrame", "GapSignal"].includes(type), `the unrequested message ${type}`);
-    if (type === "Subscribed") seen.notice(message.incomplete, message.search);
+    assert.ok(ref || ["ReplicationFrame", "GapSignal", "Staleness", "Subscribed"].includes(type), `the unrequested message ${type}`);
+    if (type === "Subscribed") seen.notice(message.incomplete);
     return type === endsAt;
   });
 
-const withoutSignals = { follows: true, lacksSignals: true, continuesSearch: false };
+const subscription = { follows: true, continuesSearch: true };
 const durable = { lacksTombstones: true, accepts: ({ match, start, filter }) => !match && filter === "none" && ["oldest", "resume"].includes(start) };
 
 /** @type {Reader[]} */
 export const protocolReaders = [
   { name: "pages by next links", read: byLinks() },
   { name: "CloudEvents", read: byLinks("cloudevents") },
-  { name: "plain pages", read: plainPages, skips: true },
+  { name: "plain pages", read: plainPages() },
+  { name: "pages with strict=false", read: plainPages(false), skips: true },
   {
     name: "backward pages",
     read: backwardPages,
@@ -189,15 +195,20 @@ export const protocolReaders = [
     isBackward: true,
     accepts: (request) => !request.match && request.start === "oldest" && !keepsTable(request),
   },
-  { name: "long-polls", read: longPolls, follows: true },
-  { name: "range", read: range, continuesSearch: false },
+  { name: "long-polls", read: longPolls, follows: true, continuesSearch: true },
+  { name: "range", read: range, continuesSearch: true, includesKept: true },
   { name: "Durable Streams", read: durableStreams(), ...durable },
   { name: "Durable Streams long-polls", read: durableStreams("long-poll"), follows: true, ...durable },
-  { name: "SSE", read: sse(true), follows: true },
-  { name: "SSE of several streams", read: sse(true), follows: true, readsSeveral: true, continuesSearch: false },
-  { name: "SSE without signals", read: sse(), ...withoutSignals },
-  { name: "WebSocket", read: webSocket({ ref: "r" }), follows: true },
-  { name: "WebSocket until CaughtUp", read: webSocket({ ref: "r", endsAt: "CaughtUp" }), accepts: ({ start }) => start !== "oldest" },
-  { name: "WebSocket by URL", read: webSocket({ ref: "r", isInUrl: true }), follows: true },
-  { name: "WebSocket without signals", read: webSocket({ isInUrl: true }), ...withoutSignals },
+  { name: "SSE", read: sse("event"), ...subscription },
+  { name: "SSE of several streams", read: sse("event"), ...subscription, readsSeveral: true },
+  { name: "SSE without options", read: sse(), ...subscription },
+  { name: "WebSocket", read: webSocket({ ref: "r" }), ...subscription },
+  {
+    name: "WebSocket until CaughtUp",
+    read: webSocket({ ref: "r", endsAt: "CaughtUp" }),
+    continuesSearch: true,
+    accepts: ({ start }) => start !== "oldest",
+  },
+  { name: "WebSocket by URL", read: webSocket({ ref: "r", isInUrl: true }), ...subscription },
+  { name: "WebSocket without a ref", read: webSocket({ isInUrl: true }), ...subscription, lacksSignals: true },
 ];
