@@ -5,6 +5,7 @@
 #include "base/percent_encoding.hpp"
 #include "base/split.hpp"
 #include "delivery/writer_sink.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 #include <algorithm>
 #include <random>
@@ -71,11 +72,15 @@ public:
         fetch_ahead(*response_);
     }
 
+    void opened(const stream_subscription& source) override { source_ = &source; }
+
     void frames(const frame_slice& slice) override { response_->frames(index_, slice); }
 
     void moved(offset_t scanned) override {
         if (scanned <= own().cursor) return;
         own().cursor = scanned;
+        // The stream was created during the subscription, and the filter has skipped its events.
+        if (own().epoch.empty()) own().epoch = source_->bounds().epoch;
         response_->has_moved_ = true;
     }
 
@@ -97,6 +102,7 @@ private:
 
     std::shared_ptr<sse_response> response_;
     std::size_t index_;
+    const stream_subscription* source_ = nullptr;
 };
 
 std::unique_ptr<sink> sse_response::add(const std::string& stream, const opening& start) {

@@ -13,7 +13,7 @@ import { withSse } from "../../support/sse.mjs";
 import { within } from "../../support/wait.mjs";
 
 describe("gaps over SSE", () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ args: ["--heartbeat", "1s"] });
   const firstId = (path) => withSse(gateway, path, {}, async (stream) => (await stream.message()).id);
   const gapAfter = (path, id) => withSse(gateway, path, { headers: { "last-event-id": id } }, async (stream) => (await stream.named("gap")).body);
   const untilEnd = (path, id) =>
@@ -59,6 +59,13 @@ describe("gaps over SSE", () => {
       assert.equal((await gapAfter(`${path}&safe=true`, ids[i])).reason, "epoch", path);
     }
   });
+
+  test("a position has the epoch of a stream that was created after the subscription began", () =>
+    withSse(gateway, "/streams/late/events?key=a", {}, async (stream) => {
+      assert.equal((await stream.named("position")).id, "0");
+      await publish(gateway, "late", 1, { query: "?key=b" });
+      assert.match((await stream.named("position")).id, /^1\.[0-9a-f]{16}$/);
+    }));
 
   test("a reconnect with the ID of a final gap event gets status 409 and that stream's gap", async () => {
     for (const path of ["/streams/orders/events?after=0&gap=event", "/events?stream=other&stream=orders&after=0&gap=event"]) {
