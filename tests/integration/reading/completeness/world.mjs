@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { captureTools } from "../../../support/capture.mjs";
 import { at, call, fill, streamInfo } from "../../../support/http.mjs";
+import { psqlOk } from "../../../support/postgres.mjs";
 import { backUpStore } from "../../../support/restore.mjs";
 import { until } from "../../../support/wait.mjs";
 import { filters, Model } from "./model.mjs";
