@@ -5,6 +5,7 @@
 #include "base/json_string.hpp"
 #include "store/common/read_verdict.hpp"
 
+#include <chrono>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,8 @@ using store::omission;
 struct search_cursor {
     store::offset_t count = 0;                   // How many events it has yet to find.
     store::offset_t through = store::offset_max; // A sequence number, or a pattern's journal entry.
+    // The search also stops at this time, after at least one step.
+    std::chrono::steady_clock::time_point stop_at = std::chrono::steady_clock::time_point::max();
 
     /// The value of the `search` parameter.
     [[nodiscard]] std::string text() const;

@@ -43,8 +43,7 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
 awaitable<save_outcome> save_offset(
     connection& db,
     std::string stream,
-    std::string consumer,
-    offset_t offset,
+    consumer_offset wanted,
     std::string epoch,
     deadline_t deadline
 ) {
@@ -54,8 +53,8 @@ awaitable<save_outcome> save_offset(
         FROM streamld.stream_identity AS s
         CROSS JOIN LATERAL streamld.save_consumer(s.name, $2, $3) AS c
         WHERE s.name = $1 AND s.epoch = $4)";
-    query save = epoch.empty() ? save_offset_query(stream, consumer, offset)
-                               : query(in_epoch, stream, consumer, offset, epoch);
+    query save = epoch.empty() ? save_offset_query(stream, wanted.consumer, wanted.offset)
+                               : query(in_epoch, stream, wanted.consumer, wanted.offset, epoch);
     const result rows = co_await write_durably(db, std::move(save), deadline);
     if (rows.rows() == 0) throw another_epoch(std::nullopt);
     co_return save_outcome_of(rows);

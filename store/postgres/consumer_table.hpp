@@ -21,8 +21,7 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
 boost::asio::awaitable<save_outcome> save_offset(
     connection& db,
     std::string stream,
-    std::string consumer,
-    offset_t offset,
+    consumer_offset wanted,
     std::string epoch,
     deadline_t deadline
 );

@@ -233,7 +233,10 @@ public:
         std::string epoch
     ) override {
         return lane_.run_write<&postgres::save_offset>(
-            deadline, std::move(stream), std::move(consumer), offset, std::move(epoch)
+            deadline,
+            std::move(stream),
+            consumer_offset{std::move(consumer), offset},
+            std::move(epoch)
         );
     }
 

@@ -94,8 +94,10 @@ for (const transport of everyTransport)
       await fill(gateway, "jobs.2", 1);
       await fill(gateway, "jobs.3", 3, 2);
       const { client, away } = await connectWithAbsence(t);
-      const loops = [{ after: 0 }, { consumer: "new" }].map((start) => loopOver(client.subscribeMatching("jobs.*", start)));
+      const subscriptions = [{ after: 0 }, { consumer: "new" }].map((start) => client.subscribeMatching("jobs.*", start));
+      const loops = subscriptions.map((subscription) => loopOver(subscription));
       for (const loop of loops) await loop.has(3);
+      for (const { incomplete } of subscriptions) assert.deepEqual(incomplete, ["trimmed"]);
       await deleteStream(gateway, "jobs.2");
       await publish(gateway, "jobs.1", 4);
       for (const loop of loops) await loop.has(4);

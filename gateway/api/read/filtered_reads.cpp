@@ -117,8 +117,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     const std::string& stream,
     const view_options& view,
     search_cursor search,
-    const backward_limits* page,
-    store::deadline_t stop_at
+    const backward_limits* page
 ) {
     read_queue& queue = shard_hub.queue;
     const auto deadline = queue.deadline();
@@ -160,7 +159,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
             start.after = fits ? match->sequence - 1 : match->sequence;
             co_return start;
         }
-        if (std::chrono::steady_clock::now() >= stop_at) break;
+        if (std::chrono::steady_clock::now() >= search.stop_at) break;
     }
     if (start.after <= bounds.horizon) {
         const offset_t wanted = view.is_filtered() ? 0 : std::max<offset_t>(end - distance, 0);

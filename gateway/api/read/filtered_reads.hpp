@@ -28,14 +28,13 @@ struct last_matches {
 };
 
 /// Searches for the last `search.count` matching events up to `search.through`. With `page`, it
-/// finds only as many as fit into a page. It stops early at `stop_at`.
+/// finds only as many as fit into a page.
 boost::asio::awaitable<last_matches> locate_last_matches(
     hub& shard_hub,
     const std::string& stream,
     const view_options& view,
     search_cursor search,
-    const backward_limits* page,
-    store::deadline_t stop_at
+    const backward_limits* page
 );
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.

@@ -14,9 +14,7 @@ constexpr std::chrono::milliseconds search_slice_time{500};
 
 boost::asio::awaitable<search_slice>
 search_stream(hub& owner, std::string stream, view_options view, search_cursor from) {
-    const auto stop_at = std::chrono::steady_clock::now() + search_slice_time;
-    const last_matches found =
-        co_await locate_last_matches(owner, stream, view, from, nullptr, stop_at);
+    const last_matches found = co_await locate_last_matches(owner, stream, view, from, nullptr);
     co_return search_slice{
         found.epoch, found.head, found.has_matches, found.notice, found.after, found.horizon};
 }
@@ -26,8 +24,7 @@ search_pattern(pattern_reads& reads, feed_key feed, name_set_ptr granted, search
     const pattern_start start{
         .point = {store::start_kind::last, from.count},
         .granted = std::move(granted),
-        .search = from,
-        .stop_search_at = std::chrono::steady_clock::now() + search_slice_time};
+        .search = from};
     pattern_opening found = co_await reads.open(std::move(feed), start);
     const journal_place searched_from{std::min(from.through, found.head.entry)};
     search_slice slice{
@@ -47,6 +44,7 @@ boost::asio::awaitable<void> last_search::advance(
     search_key key{request.stream, {.view = request.view}, patterns_of(granted)};
     if (request.pattern) key.feed = {request.pattern->names, format, request.view};
     shared_searches::slice_reader read = [&shard, key, granted](search_cursor from) {
+        from.stop_at = std::chrono::steady_clock::now() + search_slice_time;
         return key.stream.empty() ? search_pattern(shard.feeds.reads(), key.feed, granted, from)
                                   : search_stream(shard.hub, key.stream, key.feed.view, from);
     };

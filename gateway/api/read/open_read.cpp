@@ -82,12 +82,7 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
         const search_cursor last =
             request.search.value_or(search_cursor{request.start.value, through});
         const auto matches = co_await locate_last_matches(
-            shard.hub,
-            request.stream,
-            request.view,
-            last,
-            request.backward,
-            store::deadline_t::max()
+            shard.hub, request.stream, request.view, last, request.backward
         );
         wanted.start = {store::start_kind::after, matches.after};
         through = std::min(through, matches.head);

@@ -88,9 +88,8 @@ boost::asio::awaitable<pattern_opening> pattern_reads::open(feed_key key, patter
         const std::int64_t value = start.point.value;
         const search_cursor last = start.search.value_or(search_cursor{value});
         const hub_limits remaining = hub_.queue.limits_for(engine);
-        auto search =
-            is_last ? locate_last(*engine, remaining, wanted, key.view, last, start.stop_search_at)
-                    : locate_since(*engine, hub_, wanted, value);
+        auto search = is_last ? locate_last(*engine, remaining, wanted, key.view, last)
+                              : locate_since(*engine, hub_, wanted, value);
         const located_start located = co_await std::move(search);
         found.from.place = located.place;
         found.notice = located.notice;

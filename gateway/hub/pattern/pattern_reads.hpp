@@ -39,7 +39,6 @@ struct pattern_start {
     bool is_table = false;
     name_set_ptr granted = {};
     std::optional<search_cursor> search = {}; // Continues the search for `last`.
-    store::deadline_t stop_search_at = store::deadline_t::max();
 };
 
 /// Where a subscription to a pattern begins.

@@ -129,8 +129,7 @@ boost::asio::awaitable<located_start> locate_last(
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
-    search_cursor search,
-    store::deadline_t stop_at
+    search_cursor search
 ) {
     const search_timer timer(limits);
     auto count = static_cast<std::size_t>(search.count);
@@ -161,7 +160,7 @@ boost::asio::awaitable<located_start> locate_last(
         wanted.through = wanted.from.place.entry;
         if (entries.size() <= limits.page_events_max / 2)
             width *= entries.empty() ? growth_if_empty : 2;
-        if (std::chrono::steady_clock::now() >= stop_at) break;
+        if (std::chrono::steady_clock::now() >= search.stop_at) break;
     }
     if (count > 0 && wanted.through > 0)
         start.notice.stop_search({static_cast<store::offset_t>(count), wanted.through});

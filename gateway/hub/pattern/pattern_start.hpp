@@ -17,14 +17,13 @@ struct located_start {
 };
 
 /// Returns the place before the last `search.count` events that match `view`. A filter may match
-/// nothing, so the search stops after about 100,000 events or entries, or at `stop_at`.
+/// nothing, so the search stops after about 100,000 events or entries.
 boost::asio::awaitable<located_start> locate_last(
     store::engine& log,
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
-    search_cursor search,
-    store::deadline_t stop_at = store::deadline_t::max()
+    search_cursor search
 );
 
 /// Returns the last place that precedes all events since `moment`. Older events can still follow

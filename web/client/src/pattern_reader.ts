@@ -108,6 +108,7 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   #trackHistory(news: PatternNews): void {
     const type = news["@type"];
     if (type === "ReplicationFrame") this.#history?.streams.add(news.event.streamId);
+    if (type === "GapSignal" && !news.deleted) this.addNotice({ incomplete: ["trimmed"] });
     if (type === "CaughtUp") this.#history = undefined;
     if (type !== "Subscribed" || this.wasAccepted) return;
     const { after, consumer, from } = this.#options;

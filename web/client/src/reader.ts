@@ -277,8 +277,7 @@ export abstract class Reader<Position = unknown> {
   trackCompleteness(news: News): void {
     const type = news["@type"];
     if (type === "Subscribed") this.#signaledStale = false;
-    if (type === "Subscribed" && this.isAnswered(news.ref))
-      this.#updateIncomplete(addLosses(this.#losses, news));
+    if (type === "Subscribed" && this.isAnswered(news.ref)) this.addNotice(news);
     if (!this.isAccepted) return;
     if (type === "Staleness") this.#signaledStale = news.stale;
     else if (type === "CaughtUp") this.#endCatchUp();
@@ -294,6 +293,10 @@ export abstract class Reader<Position = unknown> {
     const last = this.#queue.at(-1);
     if (last && !this.#endsStale) this.tellInTurn(last.position, tell);
     else tell();
+  }
+
+  protected addNotice(notice: Parameters<typeof addLosses>[1]): void {
+    this.#updateIncomplete(addLosses(this.#losses, notice));
   }
 
   ask(ref: number): void {
