@@ -73,7 +73,7 @@ std::string greeting(const greeting_facts& facts) {
         << "/streams/demo/events?after=0'\n";
     if (!needs_socket)
         out << "WebSocket: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
-            << "/replication?stream=demo&after=0'\n";
+            << "/replication?stream=demo&after=0&ref=demo'\n";
     out << "\n";
     return out.str();
 }

@@ -67,6 +67,8 @@ answer_t answer_ndjson(exchange& request) {
         lines = std::make_unique<pattern_ndjson_sink>(out);
     } else {
         set_exposed(request, head, "StreamLD-Epoch", opened.stream.bounds.epoch);
+        if (const auto through = opened.stream.latest_through)
+            set_exposed(request, head, "StreamLD-Latest-Through", std::to_string(*through));
         lines = std::make_unique<ndjson_sink>(out, limit);
     }
     if (request.is_head) co_return head;

@@ -166,7 +166,7 @@ boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
     if (ends_normally(why)) co_return co_await http_->end_stream();
     if (why == ending::shutdown && !out().is_closed()) {
         // Most clients also obey `retry:`, so this may take less of the drain than WebSockets do.
-        const auto delay = drain_delay(shard_, shard_.settings.drain / 5);
+        const auto delay = drain_delay(shard_, shard_.settings.drain / 10);
         boost::asio::steady_timer timer(shard_.turn.loop(), delay);
         co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
     }

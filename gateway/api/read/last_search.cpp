@@ -48,11 +48,16 @@ boost::asio::awaitable<void> last_search::advance(
         return key.stream.empty() ? search_pattern(shard.feeds.reads(), key.feed, granted, from)
                                   : search_stream(shard.hub, key.stream, key.feed.view, from);
     };
-    const search_cursor start = request.search.value_or(search_cursor{request.start.value});
-    auto searching =
-        result_ ? shard.searches.next(key, result_->epoch, result_->notice.search.value(), read)
-                : shard.searches.first(key, start, read);
-    search_slice slice = co_await std::move(searching);
+    search_slice slice;
+    if (result_) {
+        const continued_search rest{
+            key, result_->epoch, result_->notice.search.value(), slices_, has_client_left};
+        slice = co_await shard.searches.next(rest, read);
+    } else {
+        const search_cursor start = request.search.value_or(search_cursor{request.start.value});
+        slice = co_await shard.searches.first(key, start, read);
+    }
+    ++slices_;
     add(std::move(slice));
 }
 

@@ -25,10 +25,14 @@ public:
     /// All slices combined, as of the head of the first one. Requires is_done().
     [[nodiscard]] const search_slice& result() const { return result_.value(); }
 
+    /// Set this before the second slice.
+    std::function<bool()> has_client_left;
+
 private:
     void add(search_slice older);
 
     std::optional<search_slice> result_;
+    std::size_t slices_ = 0;
 };
 
 /// Gives the request a `full_search`, if its start needs a search.

@@ -141,6 +141,7 @@ boost::asio::awaitable<pattern_opening> open_pattern(
 
 boost::asio::awaitable<opened_read>
 search_and_open(exchange& client, subscribe_request request, wire_format format) {
+    request.full_search->has_client_left = [&client] { return client.http->has_client_left(); };
     for (;;) {
         co_await search_one_slice(client.shard, client.rights, request, format);
         if (request.full_search->is_done()) break;

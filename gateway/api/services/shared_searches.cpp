@@ -1,5 +1,7 @@
 #include "api/services/shared_searches.hpp"
 
+#include <boost/scope_exit.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -7,58 +9,25 @@ namespace streamld::api {
 
 namespace {
 
-// Forgetting a range only costs a repeated scan.
-constexpr std::size_t remembered_searches_max = 64;
-constexpr std::size_t remembered_ranges_max = 256; // For each search.
+// Forgetting the progress only costs a repeated scan.
+constexpr std::size_t search_progress_bytes_max = std::size_t{4} << 20U;
+constexpr std::size_t search_entry_bytes = 512;
+// Unlike the absence of matches, matches can end, because their stream can be deleted.
+constexpr std::chrono::seconds remembered_matches_time{60};
 
-} // namespace
-
-boost::asio::awaitable<search_slice>
-shared_searches::first(search_key key, search_cursor from, slice_reader read) {
-    const auto flight = std::tuple(key, std::string(), from.count, from.through);
-    return flights_.join_next(flight, read_slice(std::move(key), from, std::move(read)));
+std::size_t key_bytes(const search_key& key) noexcept {
+    const view_options& view = key.feed.view;
+    std::size_t bytes = search_entry_bytes + key.stream.size() + 2 * key.feed.pattern.text.size() +
+                        view.key_prefix.size();
+    for (const auto* const texts : {&view.keys, &key.granted})
+        for (const std::string& text : *texts)
+            bytes += sizeof text + text.size();
+    for (const payload_condition& condition : view.conditions)
+        bytes += sizeof condition + condition.pointer.size() + condition.value.size();
+    return bytes;
 }
 
-boost::asio::awaitable<search_slice>
-shared_searches::next(search_key key, std::string epoch, search_cursor from, slice_reader read) {
-    if (const auto known = empty_ranges_.find({key, epoch}); known != empty_ranges_.end())
-        for (const auto& [low, high] : known->second)
-            if (low < from.through && from.through <= high) from.through = low;
-    const auto flight = std::tuple(key, std::move(epoch), from.count, from.through);
-    return flights_.join_running(flight, read_in_turn(std::move(key), from, std::move(read)));
-}
-
-boost::asio::awaitable<search_slice>
-shared_searches::read_in_turn(search_key key, search_cursor from, slice_reader read) {
-    wakeup granted(hub_.shard_turn());
-    scan_scheduler::ticket turn(turns_);
-    turn.request(0, granted);
-    co_await granted.wait();
-    if (hub_.is_draining()) throw store::error(store::errc::closed);
-    co_return co_await read_slice(std::move(key), from, std::move(read));
-}
-
-boost::asio::awaitable<search_slice>
-shared_searches::read_slice(search_key key, search_cursor from, slice_reader read) {
-    search_slice slice = co_await read(from);
-    const read_notice& notice = slice.notice;
-    // A later search must meet the same losses.
-    const bool has_losses = notice.has(omission::trimmed) || notice.has(omission::compacted);
-    if (notice.search && !slice.has_matches && !has_losses)
-        add_empty_range(
-            key, slice.epoch, notice.search->through, std::min(from.through, slice.head)
-        );
-    co_return slice;
-}
-
-void shared_searches::add_empty_range(
-    const search_key& key, const std::string& epoch, offset_t low, offset_t high
-) {
-    const auto name = std::pair(key, epoch);
-    if (empty_ranges_.size() >= remembered_searches_max && !empty_ranges_.contains(name))
-        empty_ranges_.clear();
-    range_set& ranges = empty_ranges_[name];
-    if (ranges.size() >= remembered_ranges_max) ranges.clear();
+void merge_range(std::map<offset_t, offset_t>& ranges, offset_t low, offset_t high) {
     auto other = ranges.upper_bound(high);
     while (other != ranges.begin() && (--other)->second >= low) {
         low = std::min(low, other->first);
@@ -66,6 +35,80 @@ void shared_searches::add_empty_range(
         other = ranges.erase(other);
     }
     ranges.emplace(low, high);
+}
+
+} // namespace
+
+boost::asio::awaitable<search_slice>
+shared_searches::first(search_key key, search_cursor from, slice_reader read) {
+    const slice_id id(key, "", from.count, from.through);
+    return flights_.join_next(id, read_slice(std::move(key), from, std::move(read)));
+}
+
+boost::asio::awaitable<search_slice>
+shared_searches::next(continued_search search, slice_reader read) {
+    search_cursor& from = search.from;
+    if (const auto known = progress_.find({search.key, search.epoch}); known != progress_.end()) {
+        for (const auto& range : known->second.empty_ranges)
+            if (range.first < from.through && from.through <= range.second)
+                from.through = range.first;
+        const auto& slices = known->second.slices;
+        const auto found = slices.find({from.count, from.through});
+        if (found != slices.end() && clock::now() < found->second.second)
+            co_return found->second.first;
+    }
+    const slice_id id(search.key, search.epoch, from.count, from.through);
+    const auto entry = waiting_.emplace(id, &search);
+    BOOST_SCOPE_EXIT_ALL(this, entry) {
+        waiting_.erase(entry);
+    };
+    auto reading = flights_.join_running(id, read_in_turn(id, search.slices, std::move(read)));
+    co_return co_await std::move(reading);
+}
+
+boost::asio::awaitable<search_slice>
+shared_searches::read_in_turn(slice_id id, std::size_t slices, slice_reader read) {
+    wakeup granted(hub_.shard_turn());
+    scan_scheduler::ticket turn(turns_);
+    turn.request(static_cast<double>(slices), granted);
+    co_await granted.wait();
+    if (hub_.is_draining()) throw store::error(store::errc::closed);
+    const auto waiters = waiting_.equal_range(id);
+    const auto has_left = [](const auto& waiter) { return waiter.second->has_client_left(); };
+    if (std::all_of(waiters.first, waiters.second, has_left))
+        throw store::error(store::errc::busy, "the clients of the search have left");
+    const search_cursor from{std::get<2>(id), std::get<3>(id)};
+    co_return co_await read_slice(std::get<search_key>(id), from, std::move(read));
+}
+
+boost::asio::awaitable<search_slice>
+shared_searches::read_slice(search_key key, search_cursor from, slice_reader read) {
+    search_slice slice = co_await read(from);
+    const read_notice& notice = slice.notice;
+    // A later search must meet the same losses.
+    if (notice.search && !notice.has(omission::trimmed) && !notice.has(omission::compacted))
+        remember(key, from, slice);
+    co_return slice;
+}
+
+void shared_searches::remember(const search_key& key, search_cursor from, search_slice slice) {
+    if (progress_bytes_ > search_progress_bytes_max) {
+        progress_.clear();
+        progress_bytes_ = 0;
+    }
+    const auto [known, is_new] = progress_.try_emplace({key, slice.epoch});
+    progress& done = known->second;
+    const std::size_t entries = done.empty_ranges.size() + done.slices.size();
+    const offset_t high = std::min(from.through, slice.head);
+    slice.pattern.feed = nullptr; // It would stay active without a reader.
+    if (slice.has_matches)
+        done.slices[{from.count, high}] = {
+            std::move(slice), clock::now() + remembered_matches_time};
+    else
+        merge_range(done.empty_ranges, slice.notice.search.value().through, high);
+    if (is_new) progress_bytes_ += key_bytes(key);
+    if (done.empty_ranges.size() + done.slices.size() > entries)
+        progress_bytes_ += search_entry_bytes;
 }
 
 } // namespace streamld::api

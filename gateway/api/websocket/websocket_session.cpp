@@ -8,6 +8,7 @@
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/write_admission.hpp"
+#include "api/read/last_search.hpp"
 #include "api/read/saved_positions.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
@@ -27,6 +28,7 @@ namespace {
 constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
 constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a client still unknown.
 constexpr std::size_t publish_overhead_bytes = 1024;       // The coroutines of a queued publish.
+constexpr std::size_t cancelled_searches_max = 100;        // Each stays until its next turn.
 
 constexpr net::close_cause service_restart{1012, ending::shutdown};
 constexpr net::close_cause grants_changed{1012, ending::reconfigured};
@@ -113,7 +115,9 @@ void websocket_session::begin(websocket_start start) {
         if (const auto* rejection = std::get_if<problem>(&result))
             reject(*rejection, url_ref_json_);
         else
-            start_subscription(std::get<subscription_start>(std::move(result)), url_ref_json_);
+            start_subscription(
+                std::get<subscription_start>(std::move(result)), url_ref_json_, true
+            );
     }
     if (start.has_store_failed) close_after_store_failure();
 }
@@ -261,19 +265,27 @@ boost::asio::awaitable<void>
 websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     require_read_permission(rights_, asked); // A refused request must not end the earlier one.
     end_subscription(asked, ending::replaced);
-    if (subscriptions_.entries().size() + searches_.size() >=
-        shard_.settings.subscriptions_per_connection_max)
+    const std::size_t limit_count = shard_.settings.subscriptions_per_connection_max;
+    const auto cancelled =
+        static_cast<std::size_t>(std::ranges::count_if(searches_, &pending_search::is_cancelled));
+    if (subscriptions_.entries().size() + searches_.size() - cancelled >= limit_count ||
+        cancelled > cancelled_searches_max)
         throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
     const wire_format how = format();
     asked.allows_missing_snapshot = !ref_json.empty();
     subscription_start start = co_await open_subscription(shard_, rights_, std::move(asked), how);
-    start_subscription(std::move(start), ref_json);
+    start_subscription(std::move(start), ref_json, false);
 }
 
-void websocket_session::start_subscription(subscription_start start, const std::string& ref_json) {
+void websocket_session::start_subscription(
+    subscription_start start, const std::string& ref_json, bool is_in_url
+) {
     const auto* const searching = std::get_if<subscribe_request>(&start);
     if (searching == nullptr) return follow(std::get<opened_read>(std::move(start)), ref_json);
-    searches_.push_front({searching->name(), searching->pattern.has_value()});
+    searches_.push_front({searching->name(), searching->pattern.has_value(), is_in_url});
+    searching->full_search->has_client_left = [&entry = searches_.front()] {
+        return entry.is_cancelled;
+    };
     jobs_.spawn("websocket search", finish_search(std::move(start), ref_json, searches_.begin()));
 }
 
@@ -296,12 +308,13 @@ boost::asio::awaitable<void> websocket_session::finish_search(
         fault.emplace(refused);
     }
     const bool is_cancelled = entry->is_cancelled || rights_.why_ended();
+    const bool is_in_url = entry->is_in_url;
     searches_.erase(entry);
     if (is_cancelled) co_return;
-    if (fault)
-        reject(*fault, ref_json);
-    else
-        follow(std::get<opened_read>(std::move(start)), ref_json);
+    if (!fault) co_return follow(std::get<opened_read>(std::move(start)), ref_json);
+    reject(*fault, ref_json);
+    // Such a client subscribes again only by reconnecting.
+    if (is_in_url && fault->which() == kind::store_unavailable) close_after_store_failure();
 }
 
 wire_format websocket_session::format() const noexcept {

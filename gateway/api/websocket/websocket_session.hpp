@@ -60,6 +60,7 @@ private:
     struct pending_search {
         std::string name;
         bool is_pattern = false;
+        bool is_in_url = false;
         bool is_cancelled = false;
     };
 
@@ -70,7 +71,7 @@ private:
     boost::asio::awaitable<void> dispatch(const websocket_message& message);
     boost::asio::awaitable<void> subscribe(subscribe_request asked, std::string ref_json);
     boost::asio::awaitable<void> save_offset(const websocket_message& message);
-    void start_subscription(subscription_start start, const std::string& ref_json);
+    void start_subscription(subscription_start start, const std::string& ref_json, bool is_in_url);
     boost::asio::awaitable<void> finish_search(
         subscription_start start, std::string ref_json, std::list<pending_search>::iterator entry
     );

@@ -99,6 +99,18 @@ describe("a reader without options", () => {
     }
   });
 
+  test("a download continues among the kept events with the headers of its first part", async () => {
+    await writeKeys(gateway, "parts", ["a", "b", "c", "b", "d"]);
+    await compact(gateway, "parts", 4);
+    const { headers } = (await readResponse(gateway, "NDJSON", { stream: "parts", limit: 1 })).response;
+    const rest = { after: 1, epoch: headers["streamld-epoch"], latestThrough: headers["streamld-latest-through"] };
+    const { items } = await readResponse(gateway, "NDJSON", { stream: "parts", ...rest });
+    assert.deepEqual(
+      items.flatMap(({ event }) => event?.key ?? []),
+      ["c", "b", "d"],
+    );
+  });
+
   test("buckets have every series, or the request fails", async () => {
     const shops = (from, count) => Array.from({ length: count }, (_, i) => ({ shop: from + i }));
     const read = (query = "") => call(gateway, "GET", at("sales", `/buckets?by=/shop${query}`));

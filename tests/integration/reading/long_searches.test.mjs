@@ -15,7 +15,7 @@ import { until } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 describe("a search for `last` through 400,000 events", () => {
-  const gateway = sharedGateway({ args: ["--shards", "1"] });
+  const gateway = sharedGateway({ args: ["--shards", "1", "--max-subscriptions", "2"] });
   const reads = () => metric(gateway, "streamld_store_reads_total");
   // The gateway remembers where a filter has no match, so each test has a filter of its own.
   let filters = 0;
@@ -34,7 +34,7 @@ describe("a search for `last` through 400,000 events", () => {
   before(async () => {
     await publish(gateway, "s.a", { ...attic, n: 1 });
     await publish(gateway, "s.a", { ...attic, n: 2, twice: true });
-    for (let i = 0; i < 8; i++) await publishBatch(gateway, "s.a", Array(50_000).fill("0"));
+    for (let i = 0; i < 8; i++) await publishBatch(gateway, "s.a", [{ every: true }, ...Array(49_999).fill("0")]);
     await publish(gateway, "s.a", { n: 3, twice: true });
     readsOfOneSearch = await readsOf(() => withWs(gateway, "", (socket) => subscribed(socket, { where: "/none=0" })));
   });
@@ -79,13 +79,40 @@ describe("a search for `last` through 400,000 events", () => {
         .on("error", () => {})
         .end(`GET ${path.replace("&wait=0", "")} HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n`)
         .resume();
-      await until(() => gateway.stderr.includes("closed the connection before the response"), "the end of the search");
+      await until(() => gateway.stderr.includes("request refused"), "the end of the search");
     });
     assert.ok(abandoned < readsOfOneSearch / 2, `${abandoned} of ${readsOfOneSearch} reads`);
 
     await call(gateway, "GET", path);
     const repeated = await readsOf(() => call(gateway, "GET", path));
     assert.ok(repeated < readsOfOneSearch * 0.8, `${repeated} of ${readsOfOneSearch} reads`);
+  });
+
+  test("a retry also skips the slices that have matches", async () => {
+    const start = () => withWs(gateway, "", (socket) => subscribed(socket, { last: 10, where: "/every=true" }));
+    const { after } = await start();
+    let again;
+    const count = await readsOf(async () => (again = await start()));
+    assert.equal(again.after, after);
+    assert.ok(count < readsOfOneSearch * 0.8, `${count} of ${readsOfOneSearch} reads`);
+    assert.ok(after <= 2, "the subscription starts before the oldest match");
+  });
+
+  test("replacing a search does not exceed the limit of subscriptions", () =>
+    withWs(gateway, "", async (socket) => {
+      const request = () => ({ "@type": "SubscriptionRequest", stream: "s.a", last: 1, ...atticOnly() });
+      for (let i = 0; i < 4; i++) socket.send(request());
+      assert.equal((await socket.ask(request()))["@type"], "Subscribed");
+    }));
+
+  test("a WebSocket in whose URL a search fails is closed, so that it reconnects", async () => {
+    for (let i = 0; i < 6; i++) await publishBatch(gateway, "deleted", Array(50_000).fill("0"));
+    // If the search finishes before the deletion, the subscription gets a gap instead.
+    await withWs(gateway, "?stream=deleted&last=1&where=/none=0&ref=r", async (socket) => {
+      await call(gateway, "DELETE", at("deleted"));
+      const message = await socket.take(({ "@type": type }) => type === "Error" || type === "GapSignal", "the failure");
+      if (message["@type"] === "Error") assert.equal(await socket.closeCode(), 1013);
+    });
   });
 
   test("a WebSocket answers other messages meanwhile, and Unsubscribe ends the search", () =>
