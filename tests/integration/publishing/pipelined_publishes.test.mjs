@@ -20,18 +20,20 @@ test("a publish that is queued behind one that times out fails too", async (t) =
   await publish(gateway, "s", 0);
   const lock = await lockStream(t, gateway, "s");
   await withWs(gateway, "", async (socket) => {
-    const first = send(socket, "s", 1);
+    // Postgres can still commit a publish after its timeout, so the repetitions need keys.
+    const sendOnce = (n, isPipelined) => send(socket, "s", n, { idempotencyKey: `${n}`, "@pipelined": isPipelined });
+    const first = sendOnce(1, false);
     await socket.ask({ "@type": "Unsubscribe", stream: "none" });
     await gateway.advance(6);
-    const second = send(socket, "s", 2);
+    const second = sendOnce(2, false);
     await socket.ask({ "@type": "Unsubscribe", stream: "none" });
     assert.equal(outcome(await advanceUntil(gateway, first, 5)), "store-unavailable");
     await lock.run("COMMIT;");
 
     assert.equal(outcome(await second), "store-unavailable");
     assert.equal(outcome(await send(socket, "other", 1, { "@pipelined": true })), "Published");
-    assert.equal(outcome(await send(socket, "s", 3, { "@pipelined": true })), "store-unavailable");
-    await Promise.all([1, 2, 3].map((n) => send(socket, "s", n, { "@pipelined": n > 1 })));
+    assert.equal(outcome(await sendOnce(3, true)), "store-unavailable");
+    await Promise.all([1, 2, 3].map((n) => sendOnce(n, n > 1)));
   });
   assert.deepEqual(await payloads(gateway, "s"), [0, 1, 2, 3]);
 });
