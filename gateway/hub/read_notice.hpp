@@ -19,6 +19,7 @@ struct search_cursor {
     store::offset_t through = store::offset_max; // A sequence number, or a pattern's journal entry.
     // The search also stops at this time, after at least one step.
     std::chrono::steady_clock::time_point stop_at = std::chrono::steady_clock::time_point::max();
+    store::offset_t stop_after = 0; // It examines nothing up to this number.
 
     /// The value of the `search` parameter.
     [[nodiscard]] std::string text() const;

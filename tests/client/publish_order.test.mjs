@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
 import { startGateway } from "../support/gateway.mjs";
-import { publish, readAll } from "../support/http.mjs";
+import { readAll } from "../support/http.mjs";
 import { lockStream } from "../support/stream_lock.mjs";
 import { until, within } from "../support/wait.mjs";
 import { connectOver } from "./support/every_transport.mjs";
@@ -61,9 +61,10 @@ describe("publishes keep their order while the store is locked", { concurrency: 
   for (const transport of transports)
     it(`over ${transport}`, async (t) => {
       const gateway = await startGateway(t);
-      const calls = [await publish(gateway, "posts", 1)];
       const { counts, network } = countingNetwork();
       const client = connectOver(t, gateway, transport, network);
+      // A connection that has had no response yet would time out together with the store.
+      const calls = [await client.publish("posts", 1)];
       const lock = await lockStream(t, gateway, "posts");
       const publishNext = () => calls.push(client.publish("posts", calls.length + 1));
 

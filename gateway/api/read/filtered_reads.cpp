@@ -140,7 +140,8 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     if (events.fitting < events.stored) co_return last_matches{end - events.fitting, bounds.head};
 
     const auto distance = view.is_filtered() ? offset_t{scanned_events_max} : search.count;
-    const offset_t lowest = std::min(end, std::max(bounds.horizon, end - distance));
+    const offset_t lowest =
+        std::min(end, std::max({bounds.horizon, end - distance, search.stop_after}));
     last_matches start{view.is_filtered() ? end : lowest, bounds.head};
     start.epoch = bounds.epoch;
     start.horizon = bounds.horizon;

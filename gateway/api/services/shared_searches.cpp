@@ -21,7 +21,7 @@ std::size_t key_bytes(const search_key& key) noexcept {
                         view.key_prefix.size();
     for (const auto* const texts : {&view.keys, &key.granted})
         for (const std::string& text : *texts)
-            bytes += sizeof text + text.size();
+            bytes += sizeof(std::string) + text.size();
     for (const payload_condition& condition : view.conditions)
         bytes += sizeof condition + condition.pointer.size() + condition.value.size();
     return bytes;
@@ -77,7 +77,13 @@ shared_searches::read_in_turn(slice_id id, std::size_t slices, slice_reader read
     const auto has_left = [](const auto& waiter) { return waiter.second->has_client_left(); };
     if (std::all_of(waiters.first, waiters.second, has_left))
         throw store::error(store::errc::busy, "the clients of the search have left");
-    const search_cursor from{std::get<2>(id), std::get<3>(id)};
+    search_cursor from{std::get<2>(id), std::get<3>(id)};
+    // A slice can end anywhere, so a retry must stop where a remembered slice begins.
+    const auto known = progress_.find({std::get<0>(id), std::get<1>(id)});
+    if (known != progress_.end())
+        for (const auto& slice : known->second.slices)
+            if (slice.first.second < from.through)
+                from.stop_after = std::max(from.stop_after, slice.first.second);
     co_return co_await read_slice(std::get<search_key>(id), from, std::move(read));
 }
 

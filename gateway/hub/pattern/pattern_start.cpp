@@ -139,8 +139,8 @@ boost::asio::awaitable<located_start> locate_last(
     // Trimmed and deleted streams leave long empty ranges, which the search crosses in few steps.
     std::int64_t growth_if_empty = 64;
     for (std::int64_t width = 1;
-         count > 0 && wanted.through > 0 && searched_items < scanned_events_max;) {
-        width = std::min(width, wanted.through);
+         count > 0 && wanted.through > search.stop_after && searched_items < scanned_events_max;) {
+        width = std::min(width, wanted.through - search.stop_after);
         wanted.from.place.entry = wanted.through - width;
         timer.check();
         journal_slice probe;

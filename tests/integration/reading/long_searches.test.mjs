@@ -91,11 +91,12 @@ describe("a search for `last` through 400,000 events", () => {
   test("a retry also skips the slices that have matches", async () => {
     const start = () => withWs(gateway, "", (socket) => subscribed(socket, { last: 10, where: "/every=true" }));
     const { after } = await start();
+    // A later head moves the boundaries of the slices.
+    await publishBatch(gateway, "s.a", Array(5000).fill("0"));
     let again;
     const count = await readsOf(async () => (again = await start()));
-    assert.equal(again.after, after);
+    assert.ok(Math.max(after, again.after) <= 2, "both subscriptions start before the oldest match");
     assert.ok(count < readsOfOneSearch * 0.8, `${count} of ${readsOfOneSearch} reads`);
-    assert.ok(after <= 2, "the subscription starts before the oldest match");
   });
 
   test("replacing a search does not exceed the limit of subscriptions", () =>
