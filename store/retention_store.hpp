@@ -55,6 +55,24 @@ struct size_request {
 
 using size_lists = std::vector<std::vector<std::uint32_t>>;
 
+/// Selects the first `limit` events after `after`, including kept events.
+struct lifetime_request {
+    std::string stream;
+    offset_t after = 0;
+    std::int64_t limit = 0;
+};
+
+/// How long an event was a row of its stream's table.
+struct row_lifetime {
+    offset_t offset = 0;
+    std::int64_t created_at = 0;
+    // The next event of its key, or offset_max if there is none. It is 0 for a tombstone, and for
+    // an event without a key.
+    offset_t replaced_by = 0;
+};
+
+using lifetime_lists = std::vector<std::vector<row_lifetime>>;
+
 /// The changes to one stream. All require the expected epoch, and a close or a deletion also
 /// requires the expected head. A deletion excludes the other changes.
 struct retention_action {
@@ -95,6 +113,9 @@ public:
     virtual boost::asio::awaitable<size_lists>
     read_sizes(std::vector<size_request> ranges, deadline_t deadline) = 0;
 
+    virtual boost::asio::awaitable<lifetime_lists>
+    read_lifetimes(std::vector<lifetime_request> ranges, deadline_t deadline) = 0;
+
     /// Returns up to 1,000 patterns that have a consumer and can match a name with this prefix.
     virtual boost::asio::awaitable<std::vector<std::string>>
     consumed_patterns(std::string prefix, deadline_t deadline) = 0;
@@ -107,6 +128,10 @@ public:
     /// Records for all gateways that rules may only compact this stream. The stream need not exist,
     /// and the record outlives its deletion. Writes nothing if the record exists.
     virtual boost::asio::awaitable<void> protect(std::string stream, deadline_t deadline) = 0;
+
+    /// Returns the names that protect() has recorded, in byte order, and at most 100 of them.
+    virtual boost::asio::awaitable<std::vector<std::string>> protected_streams(deadline_t deadline
+    ) = 0;
 
     /// Acquires or renews a lease. Returns false if another owner holds it.
     virtual boost::asio::awaitable<bool>

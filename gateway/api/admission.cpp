@@ -12,7 +12,9 @@
 #include "api/publish/streaming_publish.hpp"
 #include "api/publish/webhook.hpp"
 #include "base/ascii.hpp"
+#include "base/concat.hpp"
 #include "base/split.hpp"
+#include "net/forwarding.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -29,6 +31,34 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
         request.common_headers.push_back(std::move(each));
 }
 
+/// For an open gateway. With tokens, neither a proxy's visitor nor a page under another name has
+/// one.
+void require_local_client(const exchange& request) {
+    const bool is_allowed = request.shard.settings.is_insecure_open;
+    if (!is_allowed && net::has_remote_client(request.request()))
+        throw problem(
+            kind::forbidden,
+            concat(
+                "this gateway requires no token, so it serves only its own machine, and the "
+                "request "
+                "seems to come through a proxy; ",
+                auth::open_gateway_remedies
+            )
+        );
+    if (has_allowed_host(request)) return;
+    throw problem(
+        kind::forbidden,
+        concat(
+            "the Host ",
+            api::quote_input(request.header("Host").value_or("")),
+            " is not allowed; without tokens, the gateway accepts only localhost and the host of "
+            "--public-url, to prevent DNS rebinding; ",
+            auth::open_gateway_remedies,
+            " and --public-url"
+        )
+    );
+}
+
 /// Host and Origin (docs/reference/authentication.md). A browser tells both; nobody else has to.
 auth::origin_verdict guard(exchange& request) {
     const auto& limits = request.shard.settings;
@@ -42,15 +72,8 @@ auth::origin_verdict guard(exchange& request) {
     const auto verdict = auth::judge_origin(origin, host, rules);
     request.asked_by = verdict;
     if (verdict == auth::origin_verdict::listed) allow_reading(request, *origin, rules);
-    // If tokens are asked for, a page under another name has none to show.
-    const bool is_open = request.shared.authenticator.is_open();
-    if (!is_for_anyone && is_open && !has_allowed_host(request))
-        throw problem(
-            kind::forbidden,
-            "the Host " + api::quote_input(host.value_or("")) +
-                " is not allowed; without tokens, the gateway accepts only localhost and the host "
-                "of --public-url, to prevent DNS rebinding"
-        );
+    if (request.shared.authenticator.is_open() && (!is_for_anyone || head.path == "/metrics"))
+        require_local_client(request);
     if (origin && head.count("Origin") > 1)
         throw problem(kind::invalid_request, "the request has more than one Origin header");
     if (verdict == auth::origin_verdict::refused && !is_for_anyone)

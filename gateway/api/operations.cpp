@@ -25,7 +25,7 @@ chosen_streams visible_to(const access& rights, const chosen_streams& all) {
         if (!rights.may(auth::right::subscribe, one.stream)) continue;
         stream_figures& added = visible.streams.emplace_back(one);
         std::erase_if(added.consumers, [&](const consumer_lag& behind) {
-            return !rights.may_use_consumer(one.stream, behind.consumer);
+            return !rights.may_monitor_consumer(one.stream, behind.consumer);
         });
     }
     return visible;
@@ -66,6 +66,10 @@ answer_t tell_readiness(exchange& request) {
     const auth::revocation_list* const revocations = request.shared.authenticator.revocations();
     if (revocations != nullptr && revocations->state == auth::revocation_state::loading)
         throw problem(kind::store_unavailable, "the gateway has not loaded the revocations yet");
+    if (!request.shared.authenticator.ignored_revocations().empty())
+        throw problem(
+            kind::store_unavailable, "the gateway does not apply the store's revocations"
+        );
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;
     co_await request.shared.engine.probe(deadline);
     const auto figures = request.shared.engine.figures();
@@ -83,6 +87,7 @@ answer_t tell_readiness(exchange& request) {
 }
 
 answer_t tell_metrics(exchange& request) {
+    request.rights.require_totals();
     const auto chosen = co_await request.shared.watched.figures();
     std::string text = request.shared.metrics_text([&request](std::string_view stream) {
         return request.rights.may(auth::right::subscribe, stream);

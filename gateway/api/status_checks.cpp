@@ -99,6 +99,8 @@ void add_revocation_problems(status_problems& found, const auth::authenticator& 
     auto problems = list != nullptr ? list->problems() : std::vector<auth::revocation_problem>();
     if (auto problem = auth::check_revocation_setting(authenticator.current()->configuration()))
         problems.push_back(std::move(*problem));
+    if (const std::string stream = authenticator.ignored_revocations(); !stream.empty())
+        problems.push_back(auth::describe_ignored_revocations(stream));
     for (const auto& [type, description, remedy] : problems)
         found.push_back({type, description, remedy});
 }
@@ -195,7 +197,7 @@ add_consumer_problems(status_problems& found, store_sampler& sampler, const acce
     std::size_t rows = 0;
     for (const store::consumer_progress& row : sample->consumers) {
         if (found.size() > status_problems_max) break;
-        if (row.offset < row.horizon && rights.may_use_consumer(row.stream, row.consumer))
+        if (row.offset < row.horizon && rights.may_monitor_consumer(row.stream, row.consumer))
             found.push_back(lost_events_problem(row));
         if (++rows % status_consumers_per_turn == 0)
             co_await boost::asio::post(executor, boost::asio::use_awaitable);

@@ -52,17 +52,20 @@ grant_ptr authenticator::identify_proxy_user(
         return check_revocations(current()->identify_proxy_user(name, arrival), &rejected);
     }
     // The key is longer than a token's, so that a token cannot select a user's entry.
-    return find_or_verify(sha256(name) + 'u', [name](const credentials& known) {
-        return known.identify_proxy_user(name);
+    return find_or_verify(sha256(name) + 'u', [&](const credentials& known) {
+        return check_revocations(known.identify_proxy_user(name), &rejected);
     });
 }
 
 grant_ptr authenticator::check_revocations(grant_ptr allowed, rejection* rejected) {
-    if (!revocations_ || !allowed || !allowed->issued_at) return allowed;
+    if (!allowed || !allowed->is_user) return allowed;
+    const bool ignores_entries = !ignored_revocations().empty();
+    if (!revocations_ && !ignores_entries) return allowed;
     rejection result;
-    if (revocations_->state == revocation_state::loading) {
+    if (ignores_entries || revocations_->state == revocation_state::loading) {
         result.detail = "the gateway cannot verify credentials at the moment; retry later";
-        result.reason = "the revocations are not loaded yet";
+        result.reason = ignores_entries ? "the gateway does not apply the store's revocations"
+                                        : "the revocations are not loaded yet";
         result.is_temporary = true;
     } else {
         grant_ptr tracked = revocations_->track(std::move(allowed));
@@ -87,6 +90,23 @@ std::vector<std::string> authenticator::reload(const settings& given) {
     replace(newer);
     before->revoke_what_is_gone(*newer);
     return faults;
+}
+
+void authenticator::set_ignored_revocations(std::string stream) {
+    const bool ends_connections = !stream.empty();
+    {
+        const std::lock_guard lock(mutex_);
+        ignored_revocations_ = std::move(stream);
+    }
+    if (!ends_connections) return;
+    const auto before = current();
+    before->end_connections();
+    static_cast<void>(reload(before->configuration())); // An invalid file keeps its content.
+}
+
+std::string authenticator::ignored_revocations() const {
+    const std::lock_guard lock(mutex_);
+    return ignored_revocations_;
 }
 
 void authenticator::set_file_keys(std::vector<jwt_key> keys) {

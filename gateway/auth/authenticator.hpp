@@ -44,6 +44,11 @@ public:
     /// authentication on or off. Affected connections end within a second.
     [[nodiscard]] std::vector<std::string> reload(const settings& given);
 
+    /// Sets the name of a stream of revocations that this gateway does not apply. That ends all
+    /// connections, and rejects JWTs and proxy users until the name is set to an empty string.
+    void set_ignored_revocations(std::string stream);
+    [[nodiscard]] std::string ignored_revocations() const;
+
     /// Replaces only the keys of the key file.
     void set_file_keys(std::vector<jwt_key> keys);
 
@@ -63,6 +68,7 @@ private:
     // the credentials or keys change.
     std::unordered_map<std::string, grant_ptr> cache_;
     std::uint64_t cached_key_version_ = 0;
+    std::string ignored_revocations_;
 };
 
 } // namespace streamld::auth

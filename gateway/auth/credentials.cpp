@@ -96,7 +96,8 @@ credentials::credentials(const credentials& before, std::vector<jwt_key> keys)
 }
 
 void credentials::load(const credentials& before, std::vector<std::string>& faults) {
-    const bool keeps_grants = before.is_outdated_ && have_same_grants(settings_, before.settings_);
+    const bool keeps_grants = before.is_outdated_ && !*before.is_outdated_ &&
+                              have_same_grants(settings_, before.settings_);
     is_outdated_ = keeps_grants ? before.is_outdated_ : std::make_shared<std::atomic<bool>>(false);
     if (!settings_.anonymous_grants.empty()) {
         auto anonymous = std::make_shared<grant>();
@@ -227,6 +228,7 @@ grant_ptr
 credentials::identify_proxy_user(std::string_view name, std::optional<double> issued_at) const {
     const boost::json::object claims{{"iss", proxy_issuer}, {"sub", name}};
     auto allowed = std::make_shared<grant>();
+    allowed->is_user = true;
     allowed->subject = name;
     allowed->issued_at = issued_at;
     allowed->identity = identity_of(sha256(name) + 'u');

@@ -23,7 +23,7 @@ struct rejection {
     std::string_view detail;   // For the client. It reveals nothing about keys or settings.
     std::string reason;        // For the operator. It never contains the token.
     pending_fetch fetch;       // The token may be accepted once this has finished.
-    bool is_temporary = false; // Its issuer's keys or the revocations are not loaded yet.
+    bool is_temporary = false; // Its issuer's keys or the revocations are not loaded.
 };
 
 class credentials {
@@ -74,6 +74,9 @@ public:
     /// Ends the connections whose static token `newer` lacks or gives other permissions, and all
     /// connections if the grants in the settings have changed.
     void revoke_what_is_gone(const credentials& newer) const;
+
+    /// Ends all connections. The version that follows this one must replace it at once.
+    void end_connections() const noexcept { *is_outdated_ = true; }
 
 private:
     credentials() = default;

@@ -25,7 +25,8 @@ enum class right { publish, subscribe, admin, monitor, public_, by_handler };
 struct permissions {
     std::vector<std::string> publish;
     std::vector<std::string> subscribe;
-    // The consumers whose offsets the client may use in the streams above. Absent: all consumers.
+    // The consumers whose offsets the client may use in the streams above. If absent, it may use
+    // all consumers of the streams that it administers, and no others.
     std::optional<std::vector<std::string>> consumers;
     bool is_admin = false;  // For the streams in `publish`.
     bool is_public = false; // From --anonymous-grant.
@@ -44,6 +45,7 @@ struct grant {
     std::string subject;        // The `sub` claim or the proxy's user name.
     std::uint64_t identity = 0; // The same for every grant of one token or proxy user.
     bool is_anonymous = false;  // The client presented no credential.
+    bool is_user = false;       // It belongs to a JWT or a proxy's user, not to a static token.
     clock::time_point from = clock::time_point::min();  // Not before (`nbf`).
     clock::time_point until = clock::time_point::max(); // Not at or after (`exp`).
     // In Unix seconds: a JWT's `iat` claim (minus infinity without one), or the arrival of a proxy
@@ -75,7 +77,7 @@ struct grant {
 using grant_ptr = std::shared_ptr<const grant>;
 
 /// `{"publish":["orders.*"],"subscribe":["*"],"consumers":["billing"],"admin":false}`; a member
-/// that is absent grants nothing, but for `consumers`, which is a limit. Throws
+/// that is absent grants nothing. Throws
 /// std::invalid_argument, whose text names the member and never a value.
 [[nodiscard]] permissions read_permissions(const boost::json::value& json);
 

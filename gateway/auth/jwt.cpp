@@ -178,6 +178,7 @@ std::shared_ptr<grant> read_claims(
         refuse(why, fault.what());
         return nullptr;
     }
+    allowed->is_user = true;
     allowed->subject = read_subject(claims);
     allowed->issued_at = read_issue_time(claims);
     return allowed;

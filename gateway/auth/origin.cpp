@@ -183,6 +183,12 @@ std::string host_name(std::string_view url_or_authority) {
     return parsed ? parsed->host : std::string();
 }
 
+bool is_local_url(std::string_view url) {
+    const std::string host = host_name(url);
+    return host == "localhost" || host.ends_with(".localhost") || host == "[::1]" ||
+           (host.starts_with("127.") && is_beyond_public_names(host));
+}
+
 bool is_host_allowed(std::optional<std::string_view> host, const access_rules& rules) {
     if (!host || host->empty()) return true;
     if (!rules.is_loopback && rules.public_url.empty()) return true;

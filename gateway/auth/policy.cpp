@@ -44,8 +44,25 @@ bool may_use_consumer(
 ) noexcept {
     return std::ranges::any_of(shown.parts, [&](const permissions& part) {
         return is_granted(part, needed, stream) &&
-               (!part.consumers || matches_any(*part.consumers, consumer));
+               (part.consumers ? matches_any(*part.consumers, consumer)
+                               : is_granted(part, right::admin, stream));
     });
+}
+
+bool may_see_totals(const grant& shown) noexcept {
+    return !shown.is_user || std::ranges::any_of(shown.parts, [](const permissions& part) {
+        return !part.is_public && any_covers(part.subscribe, any_name_with(""));
+    });
+}
+
+bool may_monitor_consumer(
+    const grant& shown, std::string_view stream, std::string_view consumer
+) noexcept {
+    const auto has_no_list = [stream](const permissions& part) {
+        return !part.consumers && is_granted(part, right::subscribe, stream);
+    };
+    return may_use_consumer(shown, right::subscribe, stream, consumer) ||
+           (std::ranges::any_of(shown.parts, has_no_list) && may_see_totals(shown));
 }
 
 std::string_view token_rejection(const grant* authentic) noexcept {

@@ -24,6 +24,15 @@ enum class decision {
     const grant& shown, right needed, std::string_view stream, std::string_view consumer
 ) noexcept;
 
+/// The metrics add up all tenants, so a user must be allowed to read every stream.
+[[nodiscard]] bool may_see_totals(const grant& shown) noexcept;
+
+/// True if the metrics and the status may report this consumer. A monitoring token needs no
+/// `consumers` list, because the list would also let it move the offsets.
+[[nodiscard]] bool may_monitor_consumer(
+    const grant& shown, std::string_view stream, std::string_view consumer
+) noexcept;
+
 /// Stands for all names that begin so: a right to it is a right to each of them.
 [[nodiscard]] std::string any_name_with(std::string_view prefix);
 

@@ -115,13 +115,12 @@ bool settings::has_key_url() const noexcept {
 }
 
 std::optional<revocation_problem> check_revocation_setting(const settings& given) {
-    const bool has_users = given.accepts_jwts() || !given.user_header.empty();
-    if (given.revocations.empty() && given.is_revocations_variable_empty && has_users)
+    if (given.revocations.empty() && given.is_revocations_variable_empty && given.has_users())
         return revocation_problem{
             "revocations-misconfigured",
             "STREAMLD_REVOCATIONS is empty, so the gateway applies no revocations",
             "set the variable to the name of their stream, or remove it"};
-    if (!given.revocations.empty() && !has_users)
+    if (!given.revocations.empty() && !given.has_users())
         return revocation_problem{
             "revocations-misconfigured",
             "--revocations rejects nobody without --oidc-issuer, --jwt-keys or --user-header",
@@ -129,12 +128,21 @@ std::optional<revocation_problem> check_revocation_setting(const settings& given
     return std::nullopt;
 }
 
+revocation_problem describe_ignored_revocations(const std::string& stream) {
+    return {
+        "revocations-missing",
+        "the store has revocations in the stream '" + stream +
+            "', which this gateway does not apply, so it cannot accept JWTs or proxy users",
+        "start it with --revocations for that stream, or see \"Stop using a stream\" in "
+        "docs/reference/revocation.md"};
+}
+
 void check_settings(const settings& given, messages& errors, messages& warnings) {
     const auto& grants = given.claims.grants;
     if (!given.user_header.empty() && grants.empty())
         errors.emplace_back("--user-header requires --jwt-grant, which gives the users permissions"
         );
-    if (!grants.empty() && !given.accepts_jwts() && given.user_header.empty()) {
+    if (!grants.empty() && !given.has_users()) {
         errors.emplace_back("--jwt-grant requires --oidc-issuer, --jwt-keys or --user-header");
         return;
     }

@@ -51,7 +51,8 @@ setting_group access_settings() {
                 "webhooks",
                 "File of webhook secrets. Each line has a stream pattern, a signature scheme and a "
                 "secret. A correctly signed request can publish to the matching streams without a "
-                "token. A reload reads the file again. See docs/reference/webhooks.md.",
+                "token. Requires authentication, so that unsigned requests are refused. A reload "
+                "reads the file again. See docs/reference/webhooks.md.",
                 [](auto& all) -> auto& { return all.api.webhooks_file; }
             )),
             token_cookie(),
@@ -68,9 +69,9 @@ setting_group access_settings() {
             )),
             flag_setting(
                 "insecure-open",
-                "Allow listening on a non-loopback address without authentication. Anyone who can "
-                "reach the gateway can then read, publish and delete events.",
-                [](auto& all) -> auto& { return all.is_insecure_open; }
+                "Serve other machines without authentication, directly or through a proxy. Anyone "
+                "who can reach the gateway can then read, publish and delete events.",
+                [](auto& all) -> auto& { return all.api.is_insecure_open; }
             ),
         }};
 }

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <optional>
 #include <sstream>
 #include <stdexcept>
 
@@ -100,6 +101,26 @@ void check_certificate(const given_values& given, config_result& result) {
     }
 }
 
+struct exposure {
+    std::string setting;
+    std::string consequence;
+};
+
+/// Returns a setting that shows that other machines reach an open gateway, unless that is allowed.
+std::optional<exposure> find_exposure(const config& settings) {
+    const api::settings& api = settings.api;
+    if (settings.credentials.are_given() || api.is_insecure_open) return std::nullopt;
+    const std::string harm = ", so anyone could read, publish and delete events";
+    if (!api.is_loopback) return exposure{"listen", "is not a loopback address" + harm};
+    if (!api.public_url.empty() && !auth::is_local_url(api.public_url))
+        return exposure{"public-url", "is not a local URL, and no token is required" + harm};
+    if (api.trusted_proxies.begin() != api.trusted_proxies.end())
+        return exposure{"trusted-proxy", "names a proxy, and no token is required" + harm};
+    if (!api.webhooks_file.empty())
+        return exposure{"webhooks", "would accept unsigned requests, because no token is required"};
+    return std::nullopt;
+}
+
 void check_access(const given_values& given, config_result& result) {
     const config& to = result.value;
     auth::settings tokens;
@@ -114,12 +135,10 @@ void check_access(const given_values& given, config_result& result) {
         );
     read_webhooks(given, result);
     check_certificate(given, result);
-    if (!to.api.is_loopback && !to.credentials.are_given() && !to.is_insecure_open)
+    if (const auto found = find_exposure(to))
         result.faults.push_back(
-            place_of(given, "listen") +
-            " is not a loopback address, so anyone could read and publish; require tokens with "
-            "--tokens, --jwt-keys or --oidc-issuer, listen on 127.0.0.1 behind a proxy, or add "
-            "--insecure-open"
+            place_of(given, found->setting) + ' ' + found->consequence + "; " +
+            std::string(auth::open_gateway_remedies)
         );
 }
 
@@ -289,8 +308,13 @@ config_change take_changes(const config& newer, config& in_force) {
             if (row.print(newer) == row.print(in_force)) continue;
             const bool is_same_door =
                 row.is_door_on == nullptr || row.is_door_on(newer) == row.is_door_on(before);
-            const bool is_taken = row.is_reloadable && is_same_door;
+            bool is_taken = row.is_reloadable && is_same_door;
             if (is_taken) row.copy(newer, in_force);
+            // The authentication that allows this setting begins only with a restart.
+            if (is_taken && find_exposure(in_force)) {
+                row.copy(before, in_force);
+                is_taken = false;
+            }
             (is_taken ? change.taken : change.need_restart).push_back(row.name);
         }
     }

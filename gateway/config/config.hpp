@@ -34,7 +34,6 @@ struct config {
     std::string store_url = "sqlite:streamld.db"; // --store
     std::size_t shards = 1;         // --shards; one loop on one thread each. Default: one a core.
     bool is_batching_sends = false; // --io-uring auto|on|off, and whether the kernel allows it.
-    bool is_insecure_open = false;  // --insecure-open: serve beyond loopback without credentials.
     auth::settings credentials;     // Without any, the gateway is open.
     log::level log_level = log::level::info;    // --log-level
     log::format log_format = log::format::text; // --log-format
@@ -73,7 +72,7 @@ struct config_result {
 /// `arguments`; all faults of all of them together.
 [[nodiscard]] config_result read_settings(std::span<const char* const> arguments);
 
-/// The same, and whether a gateway may serve so: with sound credentials, or on loopback.
+/// The same, and whether a gateway may serve so: with sound credentials, or only its own machine.
 [[nodiscard]] config_result read_config(std::span<const char* const> arguments);
 
 /// The names of the settings that differ.

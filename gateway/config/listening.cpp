@@ -156,7 +156,8 @@ setting_group listening_settings() {
                 "URL at which clients reach the gateway, including any path prefix, such as "
                 "https://example.com/events. Set it when the gateway runs behind a reverse proxy. "
                 "The gateway uses this URL in links. It also accepts requests that are addressed "
-                "to this host, and requests from web pages at this origin.",
+                "to this host, and requests from web pages at this origin. A host other than "
+                "localhost requires authentication or --insecure-open.",
                 [](auto& all) -> auto& { return all.api.public_url; },
                 &read_public_url
             ),
@@ -171,7 +172,8 @@ setting_group listening_settings() {
                 {"trusted-proxy", "ADDRESS"},
                 "Trust the Forwarded and X-Forwarded-* headers from this proxy, so that logs and "
                 "per-address limits use the client's address. Specify an IP address, a network "
-                "such as 10.0.0.0/8, or `unix` for all connections over Unix sockets.",
+                "such as 10.0.0.0/8, or `unix` for all connections over Unix sockets. "
+                "Requires authentication or --insecure-open.",
                 [](auto& all) -> auto& { return all.api.trusted_proxies; },
                 &read_proxy,
                 [](const std::string& proxy) { return proxy; }

@@ -86,7 +86,30 @@ std::string checked_prefix(std::string_view text) {
                                                                         : std::string{};
 }
 
+/// nginx calls the client of a Unix socket `unix:`. A hidden address counts as remote.
+bool is_remote_client(std::string_view text) {
+    if (text.empty() || text == "unix:") return false;
+    const auto client = parse_client(text);
+    return !client || !client->address.is_loopback();
+}
+
 } // namespace
+
+bool has_remote_client(const request& head) {
+    if (head.version == 10 && head.lists("Connection", "close")) return true;
+    for (const header_field& field : head.headers) {
+        const bool is_standard = equals_ignoring_case(field.name, "Forwarded");
+        if (!is_standard && !equals_ignoring_case(field.name, "X-Forwarded-For") &&
+            !equals_ignoring_case(field.name, "X-Real-IP"))
+            continue;
+        for (std::string_view rest = field.value; !rest.empty();) {
+            const std::string_view member = take_until(rest, ',');
+            if (is_remote_client(is_standard ? parse_forwarded(member).client : member))
+                return true;
+        }
+    }
+    return false;
+}
 
 forwarding read_forwarding(const request& head, const peer& from, const trusted_proxies& trusted) {
     forwarding found{.client = from};

@@ -23,4 +23,9 @@ struct forwarding {
 [[nodiscard]] forwarding
 read_forwarding(const request& head, const peer& from, const trusted_proxies& trusted);
 
+/// True if a forwarding header names a client that is not on this machine, or if the request has
+/// the form that nginx gives it by default, which names no client. The headers need not be trusted,
+/// so the result can only be a reason to refuse a request.
+[[nodiscard]] bool has_remote_client(const request& head);
+
 } // namespace streamld::net

@@ -10,6 +10,7 @@
 #include "server/health_monitor.hpp"
 #include "server/mirror_thread.hpp"
 #include "server/revocation_follower.hpp"
+#include "server/revocation_guard.hpp"
 #include "server/store_start.hpp"
 #include "store/open_store.hpp"
 
@@ -82,7 +83,8 @@ gateway::gateway(
     schemas_.configure(settings.schema_files);
 }
 
-/// The schemas and revocations come first, because their start() waits until they are loaded.
+/// The guard comes first, because it can refuse the start. The schemas and revocations follow,
+/// because their start() waits until they are loaded.
 void gateway::add_background_services(boost::asio::io_context& loop, const config& settings) {
     constexpr service_options writer{.writes = true};
     constexpr service_options until_exit{.runs_in_drain = true};
@@ -91,6 +93,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     retention::lease_registry& leases = services_.leases;
     service_list& list = background_;
 
+    if (settings.credentials.has_users()) list.add<revocation_guard>({}, loop, engine, who_);
     list.add<schemas::schema_watch>({}, loop, engine, schemas_);
     if (who_.revocations() != nullptr)
         list.add<revocation_follower>(

@@ -177,6 +177,11 @@ public:
         return lane_.run_read<&read_size_lists>(deadline, std::move(ranges));
     }
 
+    awaitable<lifetime_lists>
+    read_lifetimes(std::vector<lifetime_request> ranges, deadline_t deadline) override {
+        return lane_.run_read<&read_lifetime_lists>(deadline, std::move(ranges));
+    }
+
     awaitable<std::vector<retention_result>>
     apply(std::vector<retention_action> batch, lock_policy locks, deadline_t deadline) override {
         return lane_.run_write<&apply_retention>(deadline, hooks(), std::move(batch), locks);
@@ -184,6 +189,10 @@ public:
 
     awaitable<void> protect(std::string stream, deadline_t deadline) override {
         return run_update(protect_stream_query(stream), deadline);
+    }
+
+    awaitable<std::vector<std::string>> protected_streams(deadline_t deadline) override {
+        return lane_.run_read<&list_protected_streams>(deadline);
     }
 
     awaitable<bool> claim_leadership(leader_claim claim, deadline_t deadline) override {

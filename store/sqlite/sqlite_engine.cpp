@@ -263,6 +263,11 @@ public:
         return run_read<&read_size_lists>(deadline, std::move(ranges));
     }
 
+    awaitable<lifetime_lists>
+    read_lifetimes(std::vector<lifetime_request> ranges, deadline_t deadline) override {
+        return run_read<&read_lifetime_lists>(deadline, std::move(ranges));
+    }
+
     awaitable<std::vector<retention_result>> apply(
         std::vector<retention_action> actions, lock_policy /*locks*/, deadline_t deadline
     ) override {
@@ -277,6 +282,10 @@ public:
         const std::string key = protected_stream_prefix + stream;
         const auto value = co_await run_read<&find_meta>(deadline, key);
         if (value.empty()) co_await run_update<&save_meta>(deadline, key, "1");
+    }
+
+    awaitable<std::vector<std::string>> protected_streams(deadline_t deadline) override {
+        return run_read<&list_protected_streams>(deadline);
     }
 
     /// Every gateway leads. Renewing a lease would take the write lock of an idle file, which can

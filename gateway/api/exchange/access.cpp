@@ -169,8 +169,20 @@ void access::require_consumer(
     if (consumer.empty() || may_use_consumer(stream, consumer, needed)) return;
     if (is_anonymous()) throw token_required(true, stream);
     throw forbidden(
-        "the token's `consumers` permission does not include the consumer " + quote_input(consumer)
+        "the token's `consumers` permission does not include the consumer " +
+        quote_input(consumer) + "; add the name to that list, which is empty by default"
     );
+}
+
+bool access::may_monitor_consumer(std::string_view stream, std::string_view consumer)
+    const noexcept {
+    return is_open_ || (allowed_ && auth::may_monitor_consumer(*allowed_, stream, consumer));
+}
+
+void access::require_totals() const {
+    if (is_open_ || auth::may_see_totals(*allowed_)) return;
+    throw forbidden("the metrics cover all streams, so they need a token from the token file, or "
+                    "the `subscribe` permission for `*`");
 }
 
 void access::take_seat() {

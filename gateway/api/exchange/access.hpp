@@ -55,6 +55,13 @@ public:
         auth::right needed = auth::right::subscribe
     ) const;
 
+    /// See auth::may_monitor_consumer().
+    [[nodiscard]] bool
+    may_monitor_consumer(std::string_view stream, std::string_view consumer) const noexcept;
+
+    /// Throws problem `forbidden` unless auth::may_see_totals(). Call require() first.
+    void require_totals() const;
+
     /// A connection begins with it: throws problem `unauthorized` if its ticket is another's.
     void take_seat();
 

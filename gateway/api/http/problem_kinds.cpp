@@ -135,7 +135,8 @@ constexpr problem_page pages[] = {
      403,
      "Forbidden",
      "The token lacks the required permission, or the gateway does not allow the request's Origin "
-     "(see --allow-origin) or Host (see --public-url). A mirror also returns this error for a "
+     "(see --allow-origin) or Host (see --public-url). A gateway without tokens refuses the "
+     "requests of a proxy. A mirror also returns this error for a "
      "publish to a stream that it copies, and a read replica for every write.",
      do_not_retry},
     {kind::too_many_requests,

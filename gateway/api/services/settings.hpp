@@ -33,7 +33,8 @@ struct settings {
     net::trusted_proxies trusted_proxies;                  // --trusted-proxy
     std::string webhooks_file;                             // --webhooks
     std::shared_ptr<const auth::webhook_secrets> webhooks; // What it says; null without it.
-    bool is_loopback = true; // Host is checked (docs/reference/authentication.md).
+    bool is_insecure_open = false; // --insecure-open: serve other machines without credentials.
+    bool is_loopback = true;       // Host is checked (docs/reference/authentication.md).
 
     [[nodiscard]] auth::access_rules access_rules() const {
         return {public_url, allowed_origins, is_loopback};

@@ -23,9 +23,9 @@ constexpr std::string_view grant_help =
     "  --publish PATTERN    allow publishing to matching streams, where * matches any text;\n"
     "                       can be repeated\n"
     "  --subscribe PATTERN  allow reading matching streams; can be repeated\n"
-    "  --consumers PATTERN  allow reading and saving offsets only for consumers that match the\n"
-    "                       pattern; can be repeated (default: all consumers)\n"
-    "  --no-consumers       allow no consumers; recommended for tokens that browsers use\n"
+    "  --consumers PATTERN  allow reading and saving the offsets of matching consumers; can be\n"
+    "                       repeated (default: none, except on streams that --admin covers)\n"
+    "  --no-consumers       allow no consumers, even with --admin\n"
     "  --admin              also allow trimming and deleting the streams that match --publish,\n"
     "                       and changing their retention rules and schemas\n"
     "  --json               print the token and its permissions as JSON\n";
@@ -85,7 +85,8 @@ boost::json::object grant_json(const auth::permissions& allowed) {
 std::string describe_grant(const auth::permissions& allowed) {
     std::string text = "publish:     " + in_one_line(allowed.publish) + "\n" +
                        "subscribe:   " + in_one_line(allowed.subscribe) + "\n";
-    if (allowed.consumers) text += "consumers:   " + in_one_line(*allowed.consumers) + "\n";
+    if (allowed.consumers || !allowed.is_admin)
+        text += "consumers:   " + in_one_line(allowed.consumers.value_or(patterns())) + "\n";
     if (allowed.is_admin) text += "admin:       yes, for the streams that it can publish to\n";
     return text;
 }

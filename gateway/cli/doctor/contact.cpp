@@ -1,3 +1,4 @@
+#include "auth/settings.hpp"
 #include "base/split.hpp"
 #include "cli/doctor/asking.hpp"
 #include "cli/doctor/checks.hpp"
@@ -234,6 +235,13 @@ finding judge_refusal(
             "FILE or STREAMLD_TOKEN"};
     if (answer.status == 401 && !was_token_seen)
         return lost("Authorization", "tokens do not reach the gateway", proxy);
+    if (answer.status == 403 &&
+        answer.body.find("serves only its own machine") != std::string::npos)
+        return {
+            "access",
+            verdict::fault,
+            "the gateway requires no token, so it refuses the requests of a proxy; " +
+                std::string(auth::open_gateway_remedies)};
     if (answer.status == 403 && !has_token) {
         std::vector<cure> cures = cures_of(cause::lost_host, proxy);
         cures.push_back({"streamld", "in the options of streamld serve", "--public-url " + to.url});
@@ -241,7 +249,8 @@ finding judge_refusal(
             "access",
             verdict::fault,
             "the gateway rejects the host name in the request: either the proxy does not forward "
-            "the Host header, or --public-url is not set to this address",
+            "the Host header, or --public-url is not set to this address; also " +
+                std::string(auth::open_gateway_remedies),
             std::move(cures)};
     }
     if (answer.status == 404 || answer.status == 200)

@@ -104,4 +104,24 @@ read_size_lists(connection& db, std::vector<size_request> ranges, deadline_t dea
     co_return sizes;
 }
 
+awaitable<lifetime_lists>
+read_lifetime_lists(connection& db, std::vector<lifetime_request> ranges, deadline_t deadline) {
+    column_arrays<std::string_view, offset_t, std::int64_t> wanted;
+    for (const lifetime_request& range : ranges)
+        wanted.add_row(range.stream, range.after, range.limit);
+    query select(query_file("retention/row_lifetimes"), wanted, offset_max);
+    const result rows = co_await ask_with_index_plans(db, std::move(select), deadline);
+    lifetime_lists lists(ranges.size());
+    for (const auto& [index, event] : rows.all<std::size_t, row_lifetime>())
+        lists.at(index).push_back(event);
+    co_return lists;
+}
+
+awaitable<std::vector<std::string>> list_protected_streams(connection& db, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT substr(key, length($1) + 1) FROM streamld.meta WHERE starts_with(key, $1) ORDER BY key COLLATE "C" LIMIT 100)";
+    const result rows = co_await ask(db, query(sql, protected_stream_prefix), deadline);
+    co_return rows.all<std::string>();
+}
+
 } // namespace streamld::store::postgres

@@ -14,4 +14,10 @@ boost::asio::awaitable<std::vector<retention_state>> inspect_streams(
 boost::asio::awaitable<size_lists>
 read_size_lists(connection& db, std::vector<size_request> ranges, deadline_t deadline);
 
+boost::asio::awaitable<lifetime_lists>
+read_lifetime_lists(connection& db, std::vector<lifetime_request> ranges, deadline_t deadline);
+
+boost::asio::awaitable<std::vector<std::string>>
+list_protected_streams(connection& db, deadline_t deadline);
+
 } // namespace streamld::store::postgres

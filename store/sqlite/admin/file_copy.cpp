@@ -85,11 +85,12 @@ void leave_wal_mode(const std::string& copy) {
                "PRAGMA journal_mode = DELETE");
 }
 
+/// A new file gives other users no access, even if the store does.
 void take_permissions(const std::string& from, const std::string& to) {
     struct stat info {};
 
     if (::stat(from.c_str(), &info) == 0)
-        static_cast<void>(::chmod(to.c_str(), info.st_mode & 0777U));
+        static_cast<void>(::chmod(to.c_str(), info.st_mode & 0770U));
 }
 
 } // namespace

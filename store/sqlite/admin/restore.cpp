@@ -39,7 +39,9 @@ void take_owner(const std::string& file, const std::string& backup, const std::s
     if (!has_store && ::stat(folder_of_file(store).c_str(), &owner) != 0) return;
     if (::stat(has_store ? store.c_str() : backup.c_str(), &permissions) != 0) return;
     static_cast<void>(::chown(file.c_str(), owner.st_uid, owner.st_gid)); // Only root may.
-    static_cast<void>(::chmod(file.c_str(), (permissions.st_mode & 0777U) | S_IRUSR | S_IWUSR));
+    const mode_t mode =
+        permissions.st_mode & (has_store ? 0777U : 0770U); // A new store is private.
+    static_cast<void>(::chmod(file.c_str(), mode | S_IRUSR | S_IWUSR));
 }
 
 /// The copy that takes the store's place. Gone at the end, unless it was renamed.

@@ -88,7 +88,7 @@ std::string folder_of_file(const std::string& path) {
 // Not by open(): to close another descriptor of a database would drop the locks of SQLite on it, if
 // another thread has opened it meanwhile.
 void make_shareable_file(const std::string& path) noexcept {
-    static_cast<void>(::mknod(path.c_str(), S_IFREG | 0664, 0));
+    static_cast<void>(::mknod(path.c_str(), S_IFREG | 0660, 0));
 }
 
 std::string missing_file_rights(const std::string& path) {

@@ -9,9 +9,9 @@ namespace streamld::store::sqlite {
 /// "." where the path names none.
 [[nodiscard]] std::string folder_of_file(const std::string& path);
 
-/// Makes an empty database file, unless there is one, that the group may write where the umask lets
-/// it. SQLite makes them 0644 at most; -wal and -shm it gives the mode of the database. A failure
-/// is left to SQLite, which fails for the same reason.
+/// Makes an empty database file, unless there is one, for its owner and, as far as the umask
+/// allows, its group. SQLite would use 0644, and gives -wal and -shm the mode of the database. A
+/// failure is left to SQLite, which fails for the same reason.
 void make_shareable_file(const std::string& path) noexcept;
 
 /// Names each of the database, its -wal and its -shm that this process may not write, with its

@@ -121,4 +121,35 @@ size_lists read_size_lists(connection& db, const std::vector<size_request>& rang
     return lists;
 }
 
+lifetime_lists read_lifetime_lists(connection& db, const std::vector<lifetime_request>& ranges) {
+    constexpr const char* sql = R"(
+        SELECT id & 1099511627775, created_at * 1000 + millisecond,
+            iif(key IS NULL OR content_type IS 'application/vnd.streamld.tombstone+json', 0, coalesce((
+                SELECT n.id & 1099511627775
+                FROM streamld_event AS n
+                WHERE n.id >> 40 = ?1 >> 40 AND n.key = e.key AND n.id > e.id
+                ORDER BY n.id
+                LIMIT 1), ?4))
+        FROM streamld_event AS e
+        WHERE id > ?1 AND id <= ?2
+        ORDER BY id
+        LIMIT ?3)";
+    lifetime_lists lists;
+    for (const lifetime_request& range : ranges) {
+        auto& events = lists.emplace_back();
+        const auto stream = find_stream(db, range.stream);
+        if (!stream) continue;
+        const std::int64_t last = stream->event_id(stream->info.bounds.head);
+        events =
+            db.all<row_lifetime>(sql, stream->event_id(range.after), last, range.limit, offset_max);
+    }
+    return lists;
+}
+
+std::vector<std::string> list_protected_streams(connection& db) {
+    constexpr const char* sql = R"(
+        SELECT substr(key, length(?1) + 1) FROM streamld_meta WHERE key > ?1 AND key < ?1 || x'FF' ORDER BY key LIMIT 100)";
+    return db.all<std::string>(sql, std::string_view(protected_stream_prefix));
+}
+
 } // namespace streamld::store::sqlite

@@ -11,4 +11,10 @@ inspect_streams(connection& db, const std::vector<ruled_stream>& streams, std::i
 
 [[nodiscard]] size_lists read_size_lists(connection& db, const std::vector<size_request>& ranges);
 
+/// Omits staged events, which are the newest ones. A capture stages none.
+[[nodiscard]] lifetime_lists
+read_lifetime_lists(connection& db, const std::vector<lifetime_request>& ranges);
+
+[[nodiscard]] std::vector<std::string> list_protected_streams(connection& db);
+
 } // namespace streamld::store::sqlite
