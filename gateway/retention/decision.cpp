@@ -52,10 +52,11 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     through = std::min(through, bounds.head);
     if (rule.keep_from_snapshot)
         through = std::clamp(found.before_snapshot, bounds.horizon, through);
-    const auto allowed = std::clamp(handled, bounds.horizon, through);
+    const auto allowed =
+        std::max(std::clamp(handled, bounds.horizon, through), found.emptied_through);
     if (allowed > bounds.horizon) wanted.trim_through = allowed;
     wanted.waits_for_consumers = is_expired || allowed < through;
-    wanted.next_at = is_expired ? never : expiry;
+    wanted.next_at = std::min(is_expired ? never : expiry, found.tenant_check_at);
     if (rule.age && std::max(through, found.old_through) < bounds.head)
         wanted.next_at = std::min(wanted.next_at, found.next_event_at + *rule.age * second_ms + 1);
     if (rule.close_after && !bounds.is_closed && !found.is_protected) {

@@ -13,6 +13,9 @@ inline constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
 
 struct findings : store::retention_state {
     store::offset_t excess_through = 0; // The events up to here exceed the `bytes` limit.
+    // For the stream of a capture's tenant; see emptied_tenants.hpp.
+    store::offset_t emptied_through = 0;  // The history up to here must go.
+    std::int64_t tenant_check_at = never; // When that may change without a new event.
 };
 
 struct decision {

@@ -62,8 +62,8 @@ keeper::keeper(
       ),
       store_(store::retention_store_of(engine)), incidents_(store::health_of(engine)->incidents()),
       protected_stream_(std::move(protected_stream)), registry_(registry), leases_(leases),
-      lookout_(engine, registry, leases, due_), survey_(store_), leadership_(store_),
-      writer_(loop, engine, readers, registry, retries_) {}
+      lookout_(engine, registry, leases, due_), survey_(store_), tenants_(engine, readers),
+      leadership_(store_), writer_(loop, engine, readers, registry, retries_) {}
 
 void keeper::start() {
     periodic_task::start();
@@ -127,7 +127,10 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
     const auto configured = registry_.configured();
     bool is_leader = false;
     if (lookout_.has_rules()) is_leader = co_await leadership_.claim(*configured);
-    if (!is_leader) survey_.clear();
+    if (!is_leader) {
+        survey_.clear();
+        tenants_.clear();
+    }
     lookout_.schedule_changes(is_leader);
     for (agenda* const polled : {&guarded_, &retries_})
         for (const auto& stream : polled->take_due(never - 1, polled_streams_max))
@@ -173,6 +176,7 @@ boost::asio::awaitable<void> keeper::process(std::vector<std::string> names, std
 boost::asio::awaitable<std::vector<planned_action>>
 keeper::plan_batch(std::vector<std::string> names) {
     auto streams = co_await survey_.read(lookout_.rules(), std::move(names), now_, call_deadline());
+    if (lookout_.is_leader()) co_await tenants_.examine(streams, now_);
     std::vector<planned_action> batch;
     for (surveyed_stream& stream : streams) {
         lookout_.update_own_rule(stream.found.info.stream, stream.found.own_rule);
@@ -210,6 +214,7 @@ std::optional<store::retention_action> keeper::plan(surveyed_stream& stream) {
     if (lookout_.is_leader() || !info.last_event_at) {
         wanted = decide(rule, stream.found, now_);
         due_.add(info.stream, std::max(wanted.next_at, now_ + 1));
+        if (stream.found.tenant_check_at <= now_) due_.add(info.stream, now_);
         if (stream.progress != measurement::complete)
             due_.add(info.stream, stream.progress == measurement::partial ? now_ : now_ + 1);
         if (wanted.waits_for_consumers) guarded_.add(info.stream, now_);

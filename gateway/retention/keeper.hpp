@@ -7,7 +7,8 @@
 // its rule. The keeper processes up to 256 due streams together, through store/retention_store.hpp:
 //
 // 1. One query reads their bounds, their own rules, and what the limits need, such as the time of
-//    the oldest event. A `bytes` limit needs further queries for the payload sizes.
+//    the oldest event. A `bytes` limit needs further queries for the payload sizes, and so does
+//    the stream of a capture's tenant that has lost rows (emptied_tenants.hpp).
 // 2. The keeper decides what to remove, and discards a decision whose prefix rule has changed.
 // 3. One transaction trims, closes and deletes the streams (batch_writer.hpp). It checks each epoch
 //    and consumer guard again, and also the head for a close or a deletion.
@@ -15,6 +16,7 @@
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"
 #include "retention/batch_writer.hpp"
+#include "retention/emptied_tenants.hpp"
 #include "retention/leader_lease.hpp"
 #include "retention/leases.hpp"
 #include "retention/lookout.hpp"
@@ -66,6 +68,7 @@ private:
     agenda retries_; // A write did not succeed.
     lookout lookout_;
     survey survey_;
+    emptied_tenants tenants_;
     leader_lease leadership_;
     batch_writer writer_;
     std::size_t batch_size_ = batch_streams_max;
