@@ -11,10 +11,6 @@ namespace streamld::store {
 
 namespace {
 
-[[noreturn]] void require_explicit_columns(const std::string& reason) {
-    refuse_capture(reason + "; choose the published columns with --columns");
-}
-
 std::vector<std::string> split_selection(const std::string& selection) {
     std::vector<std::string> names;
     std::istringstream list(selection);
@@ -35,55 +31,6 @@ std::vector<std::string> published_names(const std::string& payload) {
     return names;
 }
 
-/// Whether a row or the SQL of a trigger has a JSON member for each of the table's columns.
-bool names_all_columns(std::string text, const source_table& table) {
-    const auto is_escaped = [](char c) { return c == '\'' || c == '\\'; };
-    std::erase_if(text, is_escaped);
-    return std::ranges::all_of(table.columns, [&](std::string column) {
-        std::erase_if(column, is_escaped);
-        return text.find('"' + column + "\":") != std::string::npos;
-    });
-}
-
-void require_nothing_hidden(capture_database& db, const capture_plan& plan) {
-    const source_table& table = plan.table;
-    const auto is_present = [&table](const auto& name) { return has_name(table.columns, name); };
-    bool has_capture = false;
-    for (const capture_record& record : db.records()) {
-        has_capture |= record.table == table.name;
-        if (record.is_restricted() && plan.streams().contains(record.stream))
-            require_explicit_columns(
-                "the earlier capture '" + record.stream + "' published only some columns"
-            );
-        if (!record.is_restricted() || db.find_table(record.table)) continue;
-        const bool has_same_width =
-            record.columns.size() + record.hidden_columns.size() == table.columns.size();
-        const auto is_exposed = [&](const std::string& name) {
-            return is_present(name) && !has_name(record.key, name);
-        };
-        if (std::ranges::all_of(split_selection(record.selection), is_present) ||
-            ((record.is_active || has_same_width) &&
-             std::ranges::any_of(record.hidden_columns, is_exposed)))
-            refuse_capture(
-                table.name + " may be the former table " + record.table + ", whose stream '" +
-                record.stream +
-                "' has only some columns; continue that stream with --stream, or start another "
-                "with --columns"
-            );
-    }
-    // A schema-only dump, or a copy of a table, has the triggers but no record.
-    for (const std::string& sql : table.trigger_sql)
-        if (!has_capture && !names_all_columns(sql, table))
-            require_explicit_columns(table.name + " has triggers that publish only some columns");
-    // The removal of a legacy capture has left only the stream and its rule.
-    const target_stream target = db.inspect_stream(plan.streams());
-    if (target.exists && target.keeps_latest &&
-        !names_all_columns(db.newest_row(plan.streams()), table))
-        require_explicit_columns(
-            "an earlier capture may have hidden columns from the stream '" + plan.stream + "'"
-        );
-}
-
 /// Whether the table may be that of a capture whose own table has disappeared.
 bool resembles_lost_table(
     capture_database& db, const capture_record& record, const source_table& table
@@ -96,17 +43,26 @@ bool resembles_lost_table(
            !db.find_table(record.table);
 }
 
-void require_no_earlier_conditions(capture_database& db, const capture_plan& plan) {
+void require_no_protected_rows(capture_database& db, const capture_plan& plan) {
     const std::string remedy =
         "; choose the published rows with --where, or all of them with --where '*'";
+    if (plan.table.has_row_security && !plan.is_template())
+        refuse_capture(
+            plan.table.name +
+            " has row-level security, which does not apply to a stream's readers" + remedy +
+            ", or give each owner a stream with a template such as --stream " +
+            shell_argument(plan.table.plain_name + ".{owner}")
+        );
     bool has_capture = false;
     for (const capture_record& record : db.records()) {
         has_capture |= record.table == plan.table.name;
-        if (!record.conditions.empty() && (plan.streams().contains(record.stream) ||
-                                           resembles_lost_table(db, record, plan.table)))
+        if (!record.conditions.empty() &&
+            (record.table == plan.table.name || plan.streams().contains(record.stream) ||
+             resembles_lost_table(db, record, plan.table)))
             refuse_capture(
-                "the earlier capture '" + record.stream + "' of " + record.table +
-                " published only rows with " + condition_text(*record.conditions.begin()) + remedy
+                "the capture '" + record.stream + "' of " + record.table +
+                " has published only rows with " + condition_text(*record.conditions.begin()) +
+                remedy
             );
     }
     for (const std::string& sql : plan.table.trigger_sql)
@@ -184,27 +140,38 @@ legacy_columns(capture_database& db, const capture_record& record, const source_
     if (record.is_restricted() || record.identity == column_identity::traced)
         return select_columns(table, record.selection);
     auto columns = published_names(db.newest_row({record.stream}));
-    if (columns.empty()) require_explicit_columns("the published columns are unknown");
+    if (columns.empty())
+        refuse_capture("the published columns are unknown; choose them with --columns");
     return columns;
 }
 
-void require_nothing_withheld(capture_database& db, const capture_plan& plan) {
-    if (!plan.sets_columns) require_nothing_hidden(db, plan);
-    if (!plan.sets_conditions) require_no_earlier_conditions(db, plan);
+void require_explicit_selection(capture_database& db, const capture_plan& plan) {
+    if (!plan.sets_columns)
+        refuse_capture(
+            "a new capture needs --columns, because subscribers see every column that it "
+            "publishes; choose some of " +
+            shell_argument(selection_of(plan.table.columns)) + ", or all of them with --columns '*'"
+        );
+    if (!plan.sets_conditions) require_no_protected_rows(db, plan);
 }
 
 std::vector<std::string> withdrawn_columns(capture_database& db, const capture_plan& plan) {
     const stream_range streams = plan.streams();
-    if (!db.inspect_stream(streams).exists) return {};
     std::set<std::string> names;
-    for (const capture_record& record : db.records())
-        if (streams.contains(record.stream))
-            names.insert(record.columns.begin(), record.columns.end());
-    if (names.empty()) // A legacy capture and an imported stream have no list.
+    for (const capture_record& record : db.records()) {
+        if (!streams.contains(record.stream)) continue;
+        for (const std::string& name : record.columns) {
+            const auto renamed = record.present_names.find(name);
+            names.insert(renamed == record.present_names.end() ? name : renamed->second);
+        }
+    }
+    // A legacy capture and an imported stream have no list.
+    if (names.empty() && db.inspect_stream(streams).exists)
         for (const std::string& name : published_names(db.newest_row(streams)))
             names.insert(name);
     std::erase_if(names, [&plan](const std::string& name) {
-        return has_name(plan.columns, name) || has_name(plan.address_columns(), name);
+        return !has_name(plan.table.columns, name) || has_name(plan.columns, name) ||
+               has_name(plan.address_columns(), name);
     });
     return {names.begin(), names.end()};
 }

@@ -28,11 +28,11 @@ select_columns(const source_table& table, const std::string& selection);
 [[nodiscard]] std::vector<std::string>
 legacy_columns(capture_database& db, const capture_record& record, const source_table& table);
 
-/// Refuses a new capture that would, by default, publish columns or rows that an earlier capture
-/// seems to have withheld.
-void require_nothing_withheld(capture_database& db, const capture_plan& plan);
+/// Refuses a new capture without --columns. It also needs --where if row-level security or another
+/// capture withholds some of the table's rows.
+void require_explicit_selection(capture_database& db, const capture_plan& plan);
 
-/// Returns the columns that the streams have published so far, and that the plan omits.
+/// Returns the table's columns that the streams have published so far, and that the plan omits.
 [[nodiscard]] std::vector<std::string>
 withdrawn_columns(capture_database& db, const capture_plan& plan);
 

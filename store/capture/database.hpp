@@ -53,6 +53,8 @@ public:
     virtual std::string
     normalize(const source_table& table, const std::string& column, const std::string& value) = 0;
     virtual target_stream inspect_stream(const stream_range& streams) = 0;
+    /// The database must have a store.
+    virtual history_use inspect_history(const capture_plan& plan) = 0;
     virtual capture_list status() = 0;
     virtual bool is_empty(const source_table& table) = 0;
     /// Returns the payload of the newest row, or an empty string.

@@ -28,8 +28,7 @@ class column_check {
 public:
     explicit column_check(const capture_facts& facts)
         : facts_(facts), record_(facts.record), plan_(facts.plan), identity_(record_.identity),
-          // The command selects all columns again, unless some were hidden on purpose.
-          keeps_columns_(!plan_.sets_columns && (!facts.is_operator || record_.is_restricted())) {
+          keeps_columns_(!plan_.sets_columns) {
         if (record_.table != plan_.table.name) identity_ = column_identity::unknown;
         // Once a column is known to have changed, only certainty clears the suspicion.
         if (identity_ == column_identity::unknown && facts.status.has_problem("columns-changed"))
@@ -182,14 +181,10 @@ private:
     /// Publishing fewer columns, or the same ones under new names, reveals nothing.
     void keep_surviving_columns() {
         plan_.columns.clear();
-        std::string list;
-        for (const std::string& former : record_.columns) {
-            if (present_name(former).empty()) continue;
-            plan_.columns.push_back(present_name(former));
-            list.append(list.empty() ? "" : ",").append(plan_.columns.back());
-        }
-        plan_.selection =
-            record_.is_restricted() && plan_.columns != record_.columns ? list : record_.selection;
+        for (const std::string& former : record_.columns)
+            if (!present_name(former).empty()) plan_.columns.push_back(present_name(former));
+        const bool has_changed = record_.is_restricted() && plan_.columns != record_.columns;
+        plan_.selection = has_changed ? selection_of(plan_.columns) : record_.selection;
     }
 
     [[nodiscard]] std::string about(const std::string& column) const {
@@ -197,7 +192,12 @@ private:
     }
 
     [[nodiscard]] std::string former_options() const {
-        std::string options = "--columns " + shell_argument(record_.selection);
+        // The table may have gained columns since '*' was given.
+        std::string options =
+            "--columns " +
+            shell_argument(
+                record_.is_restricted() ? record_.selection : selection_of(record_.columns)
+            );
         for (const auto& condition : record_.conditions)
             options += " --where " + shell_argument(condition_text(condition));
         return " (the options were " + options + ")";

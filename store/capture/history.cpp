@@ -1,5 +1,7 @@
 #include "store/capture/history.hpp"
 
+#include "store/capture/columns.hpp"
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
@@ -47,6 +49,20 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
     if (!has_name(plan.table.columns, former)) return true;
     plan.tenant_column = former;
     return compare().moved > 0; // Another column has taken the former name.
+}
+
+/// Describes what the plan hides and earlier events can contain, or returns an empty string.
+std::string find_withdrawn_data(capture_database& db, const capture_plan& plan) {
+    const target_stream target = db.inspect_stream(plan.streams());
+    bool adds_condition =
+        plan.is_new && target.has_events && !target.was_filtered && !plan.conditions.empty();
+    for (const capture_record& record : db.records())
+        if (record.stream == plan.stream)
+            adds_condition = !std::ranges::includes(record.conditions, plan.conditions);
+    if (plan.sets_columns)
+        if (const auto columns = withdrawn_columns(db, plan); !columns.empty())
+            return (columns.size() == 1 ? "the column " : "the columns ") + selection_of(columns);
+    return adds_condition ? "rows that fail the new conditions" : "";
 }
 
 /// Runs the operation that `call` returns for each stream, then `finish`, and closes the engine.
@@ -142,6 +158,29 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
     if (is_continued || !db.compare_rows(plan, comparison_depth::tenants).have_most_moved())
         return {};
     return "most of their rows do not match the column '" + plan.tenant_column + "'";
+}
+
+bool must_drop_history(
+    capture_database& db, const capture_plan& plan, const capture_request& request
+) {
+    if (request.history != history_choice::automatic)
+        return request.history == history_choice::drop;
+    std::string withdrawn = find_withdrawn_data(db, plan);
+    std::string obstacle = "a script cannot know what else needs them";
+    if (!request.is_dry_run) {
+        if (!db.inspect_stream(plan.streams()).exists) return false;
+        const history_use use = db.inspect_history(plan);
+        if (withdrawn.empty() && use.is_being_dropped)
+            withdrawn = "what an interrupted command hid";
+        if (use.has_default_rule && use.consumer.empty()) return !withdrawn.empty();
+        obstacle = use.consumer.empty() ? "their retention rule is not the default"
+                                        : "the consumer '" + use.consumer + "' may need them";
+    }
+    if (withdrawn.empty()) return false;
+    refuse_capture(
+        "the earlier events of '" + plan.stream + "' contain " + withdrawn + ", and " + obstacle +
+        "; add --drop-history to delete them, or --keep-history to leave them readable"
+    );
 }
 
 void delete_streams(std::unique_ptr<engine> log, const stream_range& streams) {

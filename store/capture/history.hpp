@@ -3,12 +3,17 @@
 // (docs/reference/capture.md). All calls block, and throw store::error.
 
 #include "store/capture/database.hpp"
+#include "store/capture/operations.hpp"
 #include "store/engine.hpp"
 
 namespace streamld::store {
 
 /// Returns why a template's streams may have the events of other tenants, or an empty string.
 [[nodiscard]] std::string find_foreign_history(capture_database& db, const capture_plan& plan);
+
+/// Applies the request's history_choice. Throws errc::precondition if the operator must choose.
+[[nodiscard]] bool
+must_drop_history(capture_database& db, const capture_plan& plan, const capture_request& request);
 
 void delete_streams(std::unique_ptr<engine> log, const stream_range& streams);
 

@@ -33,35 +33,17 @@ std::vector<capture_problem> problems_of_capture(capture_database& db, const std
     return capture == nullptr ? std::vector<capture_problem>() : capture->problems;
 }
 
-/// A new stream starts with all columns and rows, whatever the table's other captures withhold.
-void compare_with_remembered(
+void warn_of_removed_conditions(
     capture_database& db, const capture_plan& plan, capture_report& report
 ) {
-    const auto is_met = [](const capture_conditions& wanted, const capture_conditions& present) {
-        return std::ranges::includes(present, wanted);
-    };
-    for (const capture_record& other : db.records()) {
-        const std::string subject = "the capture '" + other.stream + "'";
-        if (other.stream == plan.stream) {
-            report.withdraws_rows = !is_met(plan.conditions, other.conditions);
-            for (const auto& condition : other.conditions)
-                if (!is_met({condition}, plan.conditions))
-                    report.warnings.push_back(
-                        "--where replaces the earlier conditions, so rows no longer need " +
-                        condition_text(condition)
-                    );
-        } else if (other.table == plan.table.name) {
-            if (report.selects_all && !plan.sets_columns && other.is_restricted())
+    for (const capture_record& record : db.records()) {
+        if (record.stream != plan.stream) continue;
+        for (const auto& condition : record.conditions)
+            if (std::ranges::count(plan.conditions, condition) == 0)
                 report.warnings.push_back(
-                    "this capture publishes all columns, but " + subject +
-                    " of the same table has --columns " + shell_argument(other.selection)
+                    "--where replaces the earlier conditions, so rows no longer need " +
+                    condition_text(condition)
                 );
-            if (plan.conditions.empty() && !plan.sets_conditions && !other.conditions.empty())
-                report.warnings.push_back(
-                    "this capture publishes all rows, but " + subject +
-                    " of the same table has --where"
-                );
-        }
     }
 }
 
@@ -73,17 +55,15 @@ capture_report describe_plan(capture_database& db, const capture_plan& plan) {
         .key = plan.table.key,
         .columns = plan.columns,
         .hidden_columns = plan.table.virtual_columns,
-        .withdrawn_columns = withdrawn_columns(db, plan),
         .warnings = plan.table.warnings,
         .had_rule = db.inspect_stream(plan.streams()).has_rule,
-        .selects_all = plan.selection == "*",
     };
     for (const std::string& column : plan.table.columns)
         if (!has_name(plan.columns, column) && !has_name(plan.address_columns(), column))
             report.hidden_columns.push_back(column);
     for (const auto& condition : plan.conditions)
         report.conditions.push_back(condition_text(condition));
-    compare_with_remembered(db, plan, report);
+    warn_of_removed_conditions(db, plan, report);
     return report;
 }
 
@@ -100,10 +80,9 @@ void drop_history(
             "the stream '" + stream +
             "' is closed, so its rows keep their earlier columns; delete it"
         );
-    report.withdrawn_columns.clear();
-    report.withdraws_rows = false;
     // A new version of the capture makes the gateways drop their cached events.
     plan.is_refresh = true;
+    plan.history = history_step::finish;
     plan.expected_version.clear();
     db.install(plan);
 }
@@ -129,16 +108,18 @@ capture_report
 plan_and_install(capture_database& db, const std::string& url, const capture_request& request) {
     capture_plan plan = plan_capture(db, request);
     const std::string foreign_history = find_foreign_history(db, plan);
-    if (!foreign_history.empty() && !request.drops_history)
+    if (!foreign_history.empty() && (request.history != history_choice::drop || request.is_dry_run))
         refuse_capture(
             "the streams of the prefix '" + plan.streams().low +
             "' could show one tenant's earlier events to another, because " + foreign_history +
             "; choose another prefix, or withdraw all grants for this one and then delete its "
             "streams by running this command with --drop-history" +
-            (request.is_dry_run ? " instead of --print" : "")
+            (request.is_dry_run ? " and without --print" : "")
         );
     capture_report report = describe_plan(db, plan);
+    report.drops_history = must_drop_history(db, plan, request);
     if (request.is_dry_run) {
+        plan.drops_history = report.drops_history;
         plan.moves = false; // In another database, the other table may be the right one.
         report.sql = db.install_sql(plan);
         return report;
@@ -153,9 +134,10 @@ plan_and_install(capture_database& db, const std::string& url, const capture_req
         plan.expected_version.clear();
         delete_streams(open_engine(url, {}, nullptr), plan.streams());
     }
+    plan.history = report.drops_history ? history_step::begin_drop : history_step::finish;
     db.install(plan);
     db.load(plan);
-    if (request.drops_history) drop_history(db, url, plan, request.watch, report);
+    if (report.drops_history) drop_history(db, url, plan, request.watch, report);
     report_result(db, plan, before, report);
     return report;
 }

@@ -13,16 +13,20 @@
 
 namespace streamld::store {
 
+/// What becomes of the earlier events. By default, they are dropped if the capture now hides
+/// something that they contain, and the command is refused if something else may need them.
+enum class history_choice { automatic, drop, keep };
+
 /// An empty `stream`, `selection` or `conditions` keeps the value of the table's existing capture.
-/// For a new capture, the defaults are the table's name, all columns and all rows.
+/// A new capture needs `selection`, and its other defaults are the table's name and all rows.
 struct capture_request {
     std::string table;
     std::string stream;
     std::string selection;               // Column names separated by commas, or "*".
     std::vector<std::string> conditions; // Each is COLUMN=VALUE, or the only one is "*".
     bool is_dry_run = false;             // Only generate the SQL.
-    bool drops_history = false;          // Leave only the current rows in the streams.
-    job_watch watch;                     // Receives the progress of the load, in rows.
+    history_choice history = history_choice::automatic;
+    job_watch watch; // Receives the progress of the load, in rows.
 };
 
 struct capture_report {
@@ -34,13 +38,11 @@ struct capture_report {
     std::vector<std::string> columns;
     std::vector<std::string> hidden_columns;
     std::vector<std::string> conditions;
-    std::vector<std::string> withdrawn_columns; // Earlier events still contain them.
-    std::vector<std::string> resolved;          // The problems that the capture no longer has.
+    std::vector<std::string> resolved; // The problems that the capture no longer has.
     std::vector<std::string> warnings;
     std::int64_t rows = 0; // The number of rows in the stream after the load.
     bool had_rule = false;
-    bool selects_all = false;    // The selection is "*".
-    bool withdraws_rows = false; // Earlier events can contain rows that fail a new condition.
+    bool drops_history = false;
 };
 
 struct repair_report {

@@ -51,6 +51,13 @@ bool has_name(const std::vector<std::string>& names, const std::string& name) {
     return std::ranges::count(names, name) > 0;
 }
 
+std::string selection_of(const std::vector<std::string>& columns) {
+    std::string list;
+    for (const std::string& column : columns)
+        list.append(list.empty() ? "" : ",").append(column);
+    return list;
+}
+
 std::string without_spaces(std::string text) {
     text.erase(0, text.find_first_not_of(' '));
     return text.erase(text.find_last_not_of(' ') + 1);

@@ -20,6 +20,7 @@ struct source_table {
     std::vector<std::string> trigger_sql; // One text for each set of capture triggers.
     bool is_ordinary = true;              // False for views, virtual tables and our own tables.
     bool has_deferrable_key = false;
+    bool has_row_security = false;
     bool hides_rows = false; // Row-level security applies to our role.
     std::vector<std::string> warnings;
 };
@@ -80,6 +81,16 @@ struct target_stream {
     bool was_filtered = false; // An import has brought the rows of a capture with conditions.
 };
 
+/// What depends on the earlier events of a capture's streams.
+struct history_use {
+    bool has_default_rule = false; // It is the rule that a capture saves, and the only one.
+    std::string consumer;          // A consumer of the streams or of a matching pattern, or empty.
+    bool is_being_dropped = false; // A command has hidden something, and was interrupted.
+};
+
+/// What an installation records for history_use::is_being_dropped.
+enum class history_step { none, begin_drop, finish };
+
 struct capture_plan {
     source_table table;
     std::string stream;
@@ -92,6 +103,12 @@ struct capture_plan {
     capture_conditions former_conditions; // The remembered ones, which a printed script may remove.
     bool sets_columns = false;            // --columns was given, so it may widen the selection.
     bool sets_conditions = false;         // --where was given, so it may widen the conditions.
+    // When the command ran, in milliseconds since 1970. A printed script does not publish a column
+    // that was hidden by a later command or script.
+    std::int64_t chosen_at = 0;
+    bool is_new = false;        // The store remembers no such capture.
+    bool drops_history = false; // Only for a printed script.
+    history_step history = history_step::none;
     bool moves = false;           // The triggers are on a table that has lost the given name.
     bool is_refresh = false;      // No load follows, so the problems with single rows remain.
     std::string expected_version; // If set, install() fails unless capture_status has this one.
@@ -135,6 +152,9 @@ struct column_match {
 [[noreturn]] void refuse_capture(const std::string& reason);
 
 [[nodiscard]] bool has_name(const std::vector<std::string>& names, const std::string& name);
+
+/// Returns the value of --columns that names these columns.
+[[nodiscard]] std::string selection_of(const std::vector<std::string>& columns);
 
 /// Removes the spaces around a name or a value of an option.
 [[nodiscard]] std::string without_spaces(std::string text);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <chrono>
 #include <sstream>
 
 namespace streamld::store {
@@ -115,8 +116,7 @@ capture_decision examine(capture_database& db, capture_facts facts) {
     const capture_record& record = facts.record;
     plan.moves =
         record.is_active && record.table != plan.table.name && record.given_name == plan.table.name;
-    if (record.columns.empty() && !plan.sets_columns &&
-        (record.is_restricted() || !facts.is_operator))
+    if (record.columns.empty() && !plan.sets_columns)
         facts.record.columns = legacy_columns(db, record, plan.table);
     facts.target = db.inspect_stream(plan.streams());
     if (record.identity != column_identity::traced || record.table != plan.table.name) {
@@ -169,8 +169,12 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     plan.name = capture_name(plan.stream);
     plan.given_name = plan.table.name;
     plan.sets_columns = !request.selection.empty();
-    plan.selection = plan.sets_columns ? request.selection : "*";
-    plan.columns = select_columns(plan.table, plan.selection);
+    plan.selection = request.selection;
+    if (plan.sets_columns) plan.columns = select_columns(plan.table, plan.selection);
+    plan.chosen_at = std::chrono::duration_cast<std::chrono::milliseconds>(
+                         std::chrono::system_clock::now().time_since_epoch()
+    )
+                         .count();
     plan.sets_conditions = !request.conditions.empty();
     plan.conditions = select_conditions(db, plan.table, request.conditions);
     for (const capture_record& record : db.records())
@@ -181,7 +185,8 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     require_free_streams(plan, captures, target);
     require_usable_stream(plan, target, existing || !request.stream.empty());
     if (!existing) {
-        require_nothing_withheld(db, plan);
+        require_explicit_selection(db, plan);
+        plan.is_new = true;
         return plan;
     }
     const capture_status* status = captures.find(plan.stream);

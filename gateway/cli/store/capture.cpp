@@ -2,13 +2,9 @@
 #include "cli/common/progress_line.hpp"
 #include "cli/common/standard_streams.hpp"
 #include "cli/store/command.hpp"
-#include "cli/store/secret_columns.hpp"
 #include "store/capture/operations.hpp"
-#include "store/capture/plan.hpp"
 #include "store/errors.hpp"
 #include "store/open_store.hpp"
-
-#include <boost/algorithm/string/join.hpp>
 
 #include <algorithm>
 #include <iostream>
@@ -25,8 +21,11 @@ primary key, and its payload is the row as a JSON object. A delete publishes a t
 stream keeps the newest event of each key, and one day of changes.
 
 A gateway repairs the capture after most migrations. After the others, run the command again.
-It keeps the earlier --stream, --columns and --where, and publishes only the rows that differ.
+It keeps the earlier stream, columns and conditions, and publishes only the rows that differ.
 If the table has several captures, select one with --stream. See docs/guides/capture.md.
+
+Hiding a column or adding a condition also deletes the earlier events. With --print, with a
+consumer, or with your own retention rule, you must choose --drop-history or --keep-history.
 
 arguments:
   STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE
@@ -35,12 +34,15 @@ arguments:
 options:
   --stream NAME   the stream to publish to (default: the table's name); a template such as
                   'orders.{tenant_id}' gives each value of that column its own stream
-  --columns LIST  the columns to publish, separated by commas (default: '*', all columns)
+  --columns LIST  the columns to publish, separated by commas, or '*' for all that the table
+                  has now; required for a new capture
   --where COLUMN=VALUE
                   publish only the rows that have this value, which can be null, true or
-                  false; if repeated, all conditions must hold (default: '*', all rows)
+                  false; if repeated, all conditions must hold; '*' selects all rows, which is
+                  the default unless row-level security or another capture withholds some
   --drop-history  delete the earlier events of the capture's streams, even if a consumer has
                   not processed them, and keep only the current rows
+  --keep-history  leave the earlier events readable, even if they contain what is now hidden
   --print         print the SQL for a migration tool instead of running it
   --remove        remove the triggers; the stream and its retention rule remain
 
@@ -48,7 +50,7 @@ examples:
   streamld capture sqlite:shop.db orders --columns id,status
   streamld capture postgres://shop@127.0.0.1/shop users --columns id,name --stream people
   streamld capture sqlite:shop.db orders --columns id,status --stream 'orders.{tenant_id}'
-  streamld capture sqlite:shop.db issues --where deleted_at=null --where is_private=false
+  streamld capture sqlite:shop.db issues --columns id,title --where deleted_at=null
   streamld capture sqlite:shop.db orders --columns id,status --print > capture-orders.sql
 )";
 
@@ -91,45 +93,6 @@ void print_capture_warning(const std::string& text) {
     std::cerr << "streamld: warning: " << printable(text) << "\n";
 }
 
-/// A column that --columns names is published on purpose.
-void warn_of_secret_columns(const store::capture_report& report) {
-    for (const std::string& column : report.key)
-        if (is_secret_column(column) &&
-            (report.selects_all || std::ranges::count(report.columns, column) == 0))
-            print_capture_warning(
-                "the primary key " + column + " may be a secret, and subscribers always see it"
-            );
-    std::vector<std::string> secrets;
-    std::vector<std::string> others;
-    for (const std::string& column : report.columns) {
-        const bool omits = is_secret_column(column) && std::ranges::count(report.key, column) == 0;
-        (omits ? secrets : others).push_back(column);
-    }
-    if (!report.selects_all || secrets.empty()) return;
-    print_capture_warning(
-        "subscribers see columns that may contain passwords or keys: " +
-        boost::join(secrets, ", ") + "; to omit them, run the command again with --columns " +
-        store::shell_argument(boost::join(others, ","))
-    );
-}
-
-void warn_of_earlier_events(const invocation& call, const store::capture_report& report) {
-    using store::shell_argument;
-    std::vector<std::string> withdrawn = report.withdrawn_columns;
-    if (report.withdraws_rows) withdrawn.emplace_back("the rows that fail the new conditions");
-    if (withdrawn.empty()) return;
-    print_capture_warning(
-        "earlier events still contain " + boost::join(withdrawn, ", ") +
-        "; to delete those events and keep the current rows, run this command" +
-        (call.has("print") ? " after the script:" : ":")
-    );
-    const std::string line = "streamld capture " +
-                             shell_argument(store::printable_store_url(call.text("store"))) + ' ' +
-                             shell_argument(report.table) + " --stream " +
-                             shell_argument(report.stream) + " --drop-history";
-    std::cerr << "  " << printable(line) << "\n";
-}
-
 void check_capture_options(const invocation& call) {
     for (const std::string option : {"stream", "columns"})
         if (call.has(option) && call.text(option).empty())
@@ -137,12 +100,18 @@ void check_capture_options(const invocation& call) {
     const bool removes = call.has("remove");
     if (removes && (call.has("columns") || call.has("where")))
         throw usage_error("--columns and --where cannot be combined with --remove");
-    if (call.has("drop-history") && (removes || call.has("print")))
-        throw usage_error("--drop-history cannot be combined with --remove or --print");
+    if (int{removes} + int{call.has("drop-history")} + int{call.has("keep-history")} > 1)
+        throw usage_error("give only one of --drop-history, --keep-history and --remove");
     warn_of_literal_star(call.operands.front(), "run the command once for each table");
     warn_of_literal_star(
         call.text("stream"), "for a stream per tenant, use a template such as 'orders.{tenant_id}'"
     );
+}
+
+store::history_choice history_choice_of(const invocation& call) {
+    if (call.has("drop-history")) return store::history_choice::drop;
+    return call.has("keep-history") ? store::history_choice::keep
+                                    : store::history_choice::automatic;
 }
 
 store::capture_report
@@ -154,7 +123,8 @@ install_with_progress(const std::string& store_url, store::capture_request reque
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::closed) throw;
         throw std::runtime_error(
-            "stopped; if the triggers are installed, a gateway or another run completes the load"
+            "stopped; if the triggers are installed, a gateway or another run completes the load, "
+            "but only another run deletes earlier events"
         );
     }
 }
@@ -168,7 +138,7 @@ int run_capture(const invocation& call) {
         .selection = call.text("columns"),
         .conditions = call.has("where") ? call.values.at("where") : std::vector<std::string>(),
         .is_dry_run = call.has("print"),
-        .drops_history = call.has("drop-history"),
+        .history = history_choice_of(call),
     };
     const auto report = removes ? store::remove_capture(call.text("store"), request)
                                 : install_with_progress(call.text("store"), request);
@@ -183,7 +153,7 @@ int run_capture(const invocation& call) {
                   << printable(report.stream) << " keeps its events\n";
     } else {
         print_installed_capture(report);
-        if (request.drops_history)
+        if (report.drops_history)
             std::cout << "History:         deleted, and mirrors follow at their next survey; "
                          "from=latest has the current rows\n";
     }
@@ -195,8 +165,6 @@ int run_capture(const invocation& call) {
                "PRAGMA wal_autocheckpoint = 0 on each connection\n";
     for (const std::string& warning : report.warnings)
         print_capture_warning(warning);
-    warn_of_secret_columns(report);
-    warn_of_earlier_events(call, report);
     return exit_done;
 }
 
@@ -210,7 +178,7 @@ command capture_command() {
         .help = std::string(capture_help),
         .options = {"stream", "columns"},
         .lists = {"where"},
-        .flags = {"drop-history", "print", "remove"},
+        .flags = {"drop-history", "keep-history", "print", "remove"},
         .operands_min = 1,
         .operands_max = 1,
         .missing_operand_error = "the table is missing; give its name after the store",

@@ -59,6 +59,21 @@ LEFT JOIN (
 ) AS h ON true
 LEFT JOIN streamld.retention_rule AS r ON r.is_prefix = $3 AND r.name = $1)";
 
+constexpr const char* inspect_history_use = R"(
+SELECT
+    (SELECT count(*) = 1 AND bool_and(is_prefix = $3 AND name = $1 AND age = 86400 AND keep_latest AND NOT keep_from_snapshot
+        AND coalesce(count, bytes, expire_after, expire_at, tombstone_age, close_after) IS NULL)
+     FROM streamld.retention_rule
+     WHERE name >= $1 AND name < $2 AND ($3 OR NOT is_prefix)),
+    coalesce(
+        (SELECT c.name FROM streamld.stream_identity AS i JOIN streamld.consumer AS c ON c.stream_id = i.id WHERE i.name >= $1 AND i.name < $2 LIMIT 1),
+        (SELECT name
+         FROM streamld.pattern_consumer
+         WHERE CASE WHEN $3 THEN starts_with(pattern, $1) OR strpos(pattern, '*') > 0 AND starts_with($1, split_part(pattern, '*', 1))
+             ELSE $1 LIKE replace(regexp_replace(pattern, '([!%_])', '!' || chr(92) || '1', 'g'), '*', '%') ESCAPE '!' END
+         LIMIT 1)),
+    EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'capture_dropping:' || $4))";
+
 // Adding the indexes blocks captured writes, so a gateway leaves large tables to the command, and
 // does not queue behind a dump. Another role's xact_start is not visible.
 constexpr const char* can_index_quickly = R"(
@@ -149,11 +164,9 @@ public:
             .trigger_sql = db_.ask(list_trigger_functions, found->oid).all<std::string>(),
             .is_ordinary = found->is_ordinary,
             .has_deferrable_key = found->has_deferrable_key,
+            .has_row_security = found->has_row_security,
             .hides_rows = found->hides_rows,
         };
-        if (found->has_row_security)
-            table.warnings.emplace_back("row-level security does not apply to the stream's readers"
-            );
         if (found->is_unlogged)
             table.warnings.emplace_back(
                 "the table is unlogged, so a crash empties it and makes the stream stale"
@@ -168,6 +181,13 @@ public:
         if (!has_store()) return {};
         return db_.ask(inspect_target_stream, streams.low, streams.high(), streams.is_prefix)
             .one<target_stream>();
+    }
+
+    history_use inspect_history(const capture_plan& plan) override {
+        const stream_range streams = plan.streams();
+        return db_
+            .ask(inspect_history_use, streams.low, streams.high(), streams.is_prefix, plan.stream)
+            .one<history_use>();
     }
 
     std::string normalize(

@@ -40,12 +40,24 @@ BEGIN
 END
 $$;
 
+-- Does logical replication write to one of these tables, without also copying the store and its events?
+CREATE OR REPLACE FUNCTION streamld.capture_is_subscribed(p_tables oid[])
+RETURNS boolean
+LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan
+AS $$
+BEGIN
+    RETURN EXISTS (SELECT 1 FROM pg_subscription_rel WHERE srrelid = ANY (p_tables))
+        AND NOT EXISTS (SELECT 1 FROM pg_subscription_rel WHERE srrelid = 'streamld.event'::regclass);
+END
+$$;
+
 -- Describes a table and its triggers p_name. p_columns has the columns that the capture uses. The members are:
 --   definition   what the triggers were generated from
 --   names        all columns in order, which identify the columns after a restore
 --   facts        statements that must stay true; otherwise, values or rows have changed without a trigger
 --   widths       for each column, measures of its type that a wider type does not reduce
 --   enabled      the number of the table's triggers, or -1 if one is disabled, also in a partition
+--   misses_replication   present only if logical replication writes to the table, and fires no trigger of the capture
 -- The following members are valid only while `origin` stays the same, because restoring a dump changes them:
 --   table, numbers, key   identify the table, its columns and its primary key
 --   tables       for the table and each partition: its file, the version of its triggers, and whether they miss TRUNCATE
@@ -80,7 +92,8 @@ BEGIN
             FROM pg_class AS c
             CROSS JOIN LATERAL (
                 SELECT count(*) AS count, sum(oid::bigint + xmin::text::bigint) AS version,
-                    bool_or(tgenabled IN ('D', 'R')) AS is_disabled, bool_or(tgname = p_name || '_truncate') AS has_truncate
+                    bool_or(tgenabled IN ('D', 'R')) AS is_disabled, bool_or(tgname = p_name || '_truncate') AS has_truncate,
+                    bool_or(tgname = p_name AND tgenabled = 'A') AS follows_replication
                 FROM pg_trigger
                 WHERE tgrelid = c.oid AND starts_with(tgname, p_name)) AS t
             WHERE c.oid = ANY (tree))
@@ -113,7 +126,10 @@ BEGIN
             'columns', (SELECT string_agg(xmin::text, ' ' ORDER BY attnum) FROM used),
             'crash', CASE WHEN 'u' IN (SELECT relpersistence FROM member) THEN
                 (1000 * date_part('epoch', (pg_stat_get_archiver()).stats_reset))::bigint
-            END)
+            END) || CASE
+                WHEN c.count > 0 AND NOT c.follows_replication AND streamld.capture_is_subscribed(tree) THEN '{"misses_replication": true}'
+                ELSE '{}'
+            END::jsonb
         FROM member AS c
         WHERE c.oid = p_table);
 END
@@ -180,7 +196,7 @@ BEGIN
         OR (CASE WHEN changed @> '{origin}' THEN NOT starts_with(p_new ->> 'names', p_old ->> 'names') ELSE changed @> '{numbers}' END)
     THEN
         RETURN 'columns-changed';
-    ELSIF NOT p_new -> 'facts' @> (p_old -> 'facts') OR EXISTS (
+    ELSIF p_new ? 'misses_replication' OR NOT p_new -> 'facts' @> (p_old -> 'facts') OR EXISTS (
         SELECT 1 FROM jsonb_each(p_old -> 'widths'), generate_series(0, 2) AS n WHERE p_new -> 'widths' -> key -> n < value -> n)
     THEN
         RETURN 'changes-missed';

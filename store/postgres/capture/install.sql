@@ -33,6 +33,7 @@ END
 $$;
 
 -- Creates or enables the triggers. It drops them only to change their level, because that blocks the table's readers.
+-- With p_is_always, they also fire if session_replication_role is replica.
 CREATE OR REPLACE FUNCTION streamld.capture_set_triggers(p_table regclass, p_name text, p_is_per_row boolean, p_is_always boolean)
 RETURNS void
 LANGUAGE plpgsql
@@ -110,8 +111,26 @@ BEGIN
 END
 $$;
 
+-- The key `capture_hidden:STREAM<tab>COLUMN` of streamld.meta has the time at which a published column was hidden. A
+-- current script checks that time and deletes the key, so this trigger stops only the scripts of 0.4.0.
+CREATE OR REPLACE FUNCTION streamld.capture_protect_columns()
+RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    IF EXISTS (SELECT 1 FROM streamld.meta WHERE key IN (SELECT 'capture_hidden:' || NEW.stream || chr(9) || unnest(NEW.columns) COLLATE "C")) THEN
+        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
+    END IF;
+    RETURN NEW;
+END
+$$;
+
 DO $$
 BEGIN
+    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture_record'::regclass AND tgname = 'protect_columns') THEN
+        CREATE TRIGGER protect_columns BEFORE INSERT ON streamld.capture_record
+        FOR EACH ROW EXECUTE FUNCTION streamld.capture_protect_columns();
+    END IF;
     IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'protect_conditions') THEN
         CREATE TRIGGER protect_conditions BEFORE INSERT ON streamld.capture
         FOR EACH ROW EXECUTE FUNCTION streamld.capture_protect_conditions();
@@ -217,7 +236,6 @@ DECLARE
     locked_id bigint := 0;
     previous record;
     is_new boolean;
-    is_always boolean;
     is_per_row boolean;
 BEGIN
     PERFORM streamld.capture_lock(target);
@@ -258,13 +276,13 @@ BEGIN
     END IF;
 
     -- Statement triggers miss writes through another table of a hierarchy and those of logical replication, and they
-    -- must be able to read the table.
-    is_always := EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND starts_with(tgname, p_name) AND tgenabled = 'A');
-    is_per_row := is_always
+    -- must be able to read the table. An existing row trigger may serve an extension that replicates rows.
+    is_per_row := streamld.capture_is_subscribed(ARRAY[p_table::oid])
+        OR EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND tgname = p_name AND tgenabled = 'A')
         OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
         OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
     PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, p_spec, is_per_row));
-    PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, is_always);
+    PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, true);
 
     DELETE FROM streamld.capture_record WHERE streamld.capture_supersedes(target, p_spec.is_template, stream);
     INSERT INTO streamld.capture_record (stream, table_name, selection, key_columns, columns, hidden_columns, fingerprint, floor)

@@ -231,3 +231,22 @@ BEGIN
     PERFORM streamld.capture_relay_all(p_spec.stream) WHERE is_repair;
 END
 $$;
+
+-- For a script: deletes the earlier events of a capture's streams, as erase_history() in store/capture/history.cpp does. A
+-- gateway removes the events that this hides.
+CREATE OR REPLACE FUNCTION streamld.capture_drop_history(p_stream text)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    item record;
+BEGIN
+    PERFORM streamld.capture_relay_all(p_stream);
+    FOR item IN
+        SELECT id, name FROM streamld.capture_scope JOIN streamld.stream_identity ON name >= low AND name < high WHERE capture = p_stream ORDER BY name
+    LOOP
+        PERFORM streamld.trim_stream(item.name, 9007199254740991, false, false, NULL, true, 0);
+        DELETE FROM streamld.key_checkpoint WHERE stream_id = item.id AND true = ANY (tombstones);
+    END LOOP;
+END
+$$;

@@ -73,6 +73,39 @@ std::string shared_statements() {
     return sql;
 }
 
+std::string hidden_prefix_sql(const capture_plan& plan) {
+    return text_literal("capture_hidden:" + plan.stream) + " || chr(9)";
+}
+
+/// The condition that a row of streamld.meta says when a column of the plan was hidden; see
+/// capture_protect_columns().
+std::string is_hidden_sql(const capture_plan& plan) {
+    return "key IN (SELECT " + hidden_prefix_sql(plan) + " || unnest(" +
+           array_literal(plan.columns) + "))";
+}
+
+std::string meta_statements(const capture_plan& plan) {
+    std::string sql = "DELETE FROM streamld.meta WHERE " + is_hidden_sql(plan) + ";\n";
+    if (plan.sets_columns)
+        sql += "INSERT INTO streamld.meta (key, value)\nSELECT " + hidden_prefix_sql(plan) +
+               " || attname, '" + std::to_string(plan.chosen_at) +
+               "'\nFROM streamld.capture_record, pg_attribute\nWHERE stream = " +
+               text_literal(plan.stream) + " AND attrelid = " + text_literal(plan.table.name) +
+               "::regclass AND attname = ANY (columns) AND attname <> ALL (" +
+               array_literal(plan.columns) + ")\nON CONFLICT DO NOTHING;\n";
+    const std::string dropping = text_literal("capture_dropping:" + plan.stream);
+    if (plan.history != history_step::none)
+        sql += "DELETE FROM streamld.meta WHERE key = " + dropping + ";\n";
+    if (plan.history == history_step::begin_drop)
+        sql += "INSERT INTO streamld.meta (key, value) VALUES (" + dropping + ", '1');\n";
+    return sql;
+}
+
+std::string refusal_sql(const std::string& query, const std::string& reason) {
+    return "IF EXISTS (" + query + ") THEN\n    RAISE EXCEPTION 'streamld: " + reason +
+           "';\nEND IF;\n";
+}
+
 /// The command has made these checks only in its own database.
 std::string check_statements(const capture_plan& plan) {
     std::string sql = "PERFORM streamld.capture_check_scope(\n    " + spec_sql(plan) + ",\n    " +
@@ -80,6 +113,19 @@ std::string check_statements(const capture_plan& plan) {
                       text_literal(conditions_json(plan.former_conditions)) + ", " +
                       boolean_literal(plan.sets_columns) + ", " +
                       boolean_literal(plan.sets_conditions) + ");\n";
+    // Times of equal length compare correctly as text, and other values are not numbers.
+    sql += refusal_sql(
+        "SELECT FROM streamld.meta WHERE " + is_hidden_sql(plan) + " AND value > '" +
+            std::to_string(plan.chosen_at) + "'",
+        "the stream has other columns now, so print this script again with --columns"
+    );
+    if (plan.is_new && !plan.sets_conditions && !plan.is_template())
+        sql += refusal_sql(
+            "SELECT FROM pg_class WHERE oid = " + text_literal(plan.table.name) +
+                "::regclass AND relrowsecurity\n    AND " + text_literal(plan.stream) +
+                " NOT IN (SELECT stream FROM streamld.capture_record)",
+            "the table has row-level security, so print this script again with --where"
+        );
     if (plan.is_template())
         sql += "PERFORM streamld.capture_check_tenants(" + capture_arguments_sql(plan) + ", " +
                boolean_literal(plan.sets_columns) + ");\n";
@@ -87,10 +133,11 @@ std::string check_statements(const capture_plan& plan) {
 }
 
 std::string attach_statements(const capture_plan& plan, bool sets_rule) {
-    std::string sql = "PERFORM streamld.capture_attach(" + capture_arguments_sql(plan) +
-                      ",\n    '" + plan.name + "', " + text_literal(plan.selection) + ", " +
-                      text_literal(plan.given_name) + ", " + boolean_literal(plan.moves) + ", " +
-                      boolean_literal(!plan.is_refresh) + ");\n";
+    std::string sql = meta_statements(plan) + "PERFORM streamld.capture_attach(" +
+                      capture_arguments_sql(plan) + ",\n    '" + plan.name + "', " +
+                      text_literal(plan.selection) + ", " + text_literal(plan.given_name) + ", " +
+                      boolean_literal(plan.moves) + ", " + boolean_literal(!plan.is_refresh) +
+                      ");\n";
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + text_literal(plan.stream) +
                ";\n";
@@ -119,7 +166,10 @@ std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
 std::string install_capture_sql(const capture_plan& plan) {
     return single_statement(
         shared_statements() + check_statements(plan) + attach_statements(plan, true) +
-        "PERFORM streamld.capture_load(" + capture_arguments_sql(plan) + ");\n"
+        "PERFORM streamld.capture_load(" + capture_arguments_sql(plan) + ");\n" +
+        (plan.drops_history
+             ? "PERFORM streamld.capture_drop_history(" + text_literal(plan.stream) + ");\n"
+             : "")
     );
 }
 

@@ -16,7 +16,9 @@ const char* const find_capture_installation = R"(
         has_function_privilege(to_regproc('streamld.capture_check_queue'), 'EXECUTE'))";
 
 const char* const find_capture_updates = R"(
-    SELECT is_owner AND (strpos(prosrc, 'capture_queued') = 0 OR to_regproc('streamld.capture_check_queue') IS NULL
+    SELECT is_owner AND (strpos(prosrc, 'capture_queued') = 0
+            OR (SELECT strpos(prosrc, 'capture_is_subscribed') = 0 FROM pg_proc WHERE oid = to_regproc('streamld.capture_attach'))
+            OR to_regproc('streamld.capture_check_queue') IS NULL
             OR to_regproc('streamld.capture_oldest_stream') IS NULL AND EXISTS (SELECT FROM streamld.capture WHERE stream_id = 0)),
         is_owner AND to_regclass('streamld.capture_queue_written') IS NULL AND (
             EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'streamld.capture_queue'::regclass AND attname = 'written')
@@ -30,8 +32,15 @@ capture_queries capture_queries_for(capture_generation generation) noexcept {
         FROM streamld.capture
         LEFT JOIN streamld.capture_problems USING (stream)
         ORDER BY stream, problem)";
+    // The triggers of 0.4.0 do not fire if session_replication_role is replica.
     constexpr const char* status = R"(
-        SELECT stream, table_name, columns::text, is_outdated::text, version, problem, changes::text, last_key,
+        SELECT stream, table_name, columns::text,
+            greatest(is_outdated, (
+                SELECT 1
+                FROM streamld.capture AS c
+                JOIN pg_trigger ON tgname = (c.name || '_truncate')::name AND tgenabled = 'O'
+                WHERE c.stream = s.stream AND tgrelid = streamld.capture_named_table(s.table_name)))::text,
+            version, problem, changes::text, last_key,
             (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection
         FROM streamld.capture_status AS s
         ORDER BY stream, problem)";

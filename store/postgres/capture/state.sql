@@ -122,6 +122,17 @@ BEGIN
         LIMIT 1
     ) AS q (can_queue, is_restored) ON true
     LEFT JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = a.stream_id ORDER BY generation DESC LIMIT 1) AS h ON true;
+END
+$$;
+
+DO $$
+BEGIN
+    -- The view of 0.4.0 reports a new column as a problem if the selection is '*'.
+    IF pg_get_viewdef(to_regclass('streamld.capture_status')) !~ 's[.]hidden_columns <>'
+        AND pg_get_viewdef(to_regclass('streamld.capture_status')) ~ 'is_restored'
+    THEN
+        RETURN;
+    END IF;
 
     -- One row for each problem, and for each capture without one; see store/capture/status.hpp.
     CREATE OR REPLACE VIEW streamld.capture_status AS
@@ -143,7 +154,7 @@ BEGIN
             SELECT problem, changes, last_key FROM streamld.capture_failure WHERE stream = s.stream
             UNION ALL SELECT problem, 0, NULL FROM streamld.capture_stale WHERE stream = s.stream
             UNION ALL SELECT unnest(s.faults), 0, NULL
-            UNION ALL SELECT 'table-altered', 0, NULL WHERE s.is_altered OR s.is_restored OR s.selection = '*' AND s.hidden_columns <> '{}'
+            UNION ALL SELECT 'table-altered', 0, NULL WHERE s.is_altered OR s.is_restored
         ) AS found
         GROUP BY problem
     ) AS p ON true;
@@ -206,6 +217,7 @@ BEGIN
             UNION ALL SELECT xmin FROM pg_trigger WHERE tgrelid = ANY (tables)
             UNION ALL SELECT xmin FROM pg_inherits WHERE inhrelid = ANY (tables) OR inhparent = ANY (tables)
             UNION ALL SELECT xmin FROM pg_proc WHERE proname = ANY ('capture_serial'::name || ARRAY(SELECT name::name FROM streamld.capture))
+            UNION ALL SELECT xmin FROM pg_subscription_rel
             UNION ALL SELECT xmin FROM pg_enum
             UNION ALL SELECT xmin FROM pg_namespace
             UNION ALL SELECT xmin FROM pg_auth_members

@@ -293,6 +293,12 @@ BEGIN
         IF NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
             RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
         END IF;
+        -- A logical replication worker has no query. If it copies the store too, the events arrive with the rows.
+        IF current_setting('session_replication_role') = 'replica' THEN
+            IF (SELECT current_query() IS NULL FROM pg_subscription_rel WHERE srrelid = 'streamld.event'::regclass LIMIT 1) THEN
+                RETURN NULL;
+            END IF;
+        END IF;
         spec := %1$L::streamld.capture_spec;
         next_serial := streamld.capture_serial();
         is_current := (TG_RELID = %4$s OR pg_partition_root(TG_RELID) = %4$s) IS TRUE

@@ -80,6 +80,26 @@ public:
         return db_.all<target_stream>(sql, streams.low, streams.high(), streams.is_prefix).at(0);
     }
 
+    history_use inspect_history(const capture_plan& plan) override {
+        constexpr const char* sql = R"(
+            SELECT
+                (SELECT count(*) = 1 AND is_prefix = ?3 AND name = ?1 AND age = 86400 AND keep_latest AND NOT keep_from_snapshot
+                    AND coalesce(count, bytes, expire_after, expire_at, tombstone_age, close_after) IS NULL
+                 FROM streamld_rule
+                 WHERE name >= ?1 AND name < ?2 AND (?3 OR NOT is_prefix)),
+                coalesce(
+                    (SELECT c.name FROM streamld_stream AS s JOIN streamld_consumer AS c ON c.stream = s.id WHERE s.name >= ?1 AND s.name < ?2),
+                    (SELECT name
+                     FROM streamld_pattern_consumer
+                     WHERE iif(?3, instr(pattern, ?1) = 1 OR instr(pattern, '*') AND instr(?1, substr(pattern, 1, instr(pattern, '*') - 1)) = 1,
+                         ?1 GLOB replace(replace(pattern, '[', '[[]'), '?', '[?]')))),
+                EXISTS (SELECT 1 FROM streamld_meta WHERE key = 'capture_dropping:' || ?4))";
+        const stream_range streams = plan.streams();
+        return db_
+            .all<history_use>(sql, streams.low, streams.high(), streams.is_prefix, plan.stream)
+            .at(0);
+    }
+
     std::vector<capture_record> read_records() override { return read_capture_records(db_); }
 
     capture_list status() override { return read_capture_status(db_); }

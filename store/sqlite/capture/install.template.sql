@@ -48,6 +48,8 @@ VALUES (
 INSERT INTO streamld_capture_condition SELECT {stream}, {conditions} WHERE {has_conditions};
 
 DELETE FROM streamld_meta WHERE key = 'capture_removed:' || {stream};
+{hidden_columns}
+{begin_drop}{finish_drop}
 DELETE FROM streamld_capture_record WHERE stream BETWEEN {range};
 INSERT INTO streamld_capture_record
 SELECT stream, {given_name}, {selection}, {key_names}, {columns},
@@ -56,6 +58,21 @@ SELECT stream, {given_name}, {selection}, {key_names}, {columns},
     triggers, definition, NULL, floor, random()
 FROM streamld_capture_source
 WHERE stream = {stream};
+
+--- name: hidden_columns
+--- Records when each column was hidden; see streamld_capture_protect_columns.
+DELETE FROM streamld_meta WHERE key IN (SELECT {hidden_prefix} || value FROM json_each({columns}));
+INSERT OR IGNORE INTO streamld_meta (key, value)
+SELECT {hidden_prefix} || name, '{chosen_at}'
+FROM pragma_table_xinfo({table_name})
+WHERE {sets_columns} AND name IN (
+    SELECT value FROM streamld_capture_record, json_each(columns) WHERE stream = {stream} EXCEPT SELECT value FROM json_each({columns}));
+
+--- name: begin_drop
+REPLACE INTO streamld_meta (key, value) VALUES ('capture_dropping:' || {stream}, '1');
+
+--- name: finish_drop
+DELETE FROM streamld_meta WHERE key = 'capture_dropping:' || {stream};
 
 --- name: rule
 UPDATE streamld_rule SET keep_latest = 1 WHERE {is_template} AND name BETWEEN {range};

@@ -180,6 +180,8 @@ capture_script::capture_script(connection& db, const capture_plan& plan, compari
         {"conditions", sql_literal(conditions_json(plan.conditions))},
         {"has_conditions", flag_sql(!plan.conditions.empty())},
         {"sets_conditions", flag_sql(plan.sets_conditions)},
+        {"hidden_prefix", "'capture_hidden:' || " + sql_literal(plan.stream) + " || char(9)"},
+        {"chosen_at", std::to_string(plan.chosen_at)},
         {"moves", flag_sql(plan.moves)},
         {"given_name", sql_literal(plan.given_name)},
         {"tenant_stream", row_tenant_stream_sql("t", plan)},
@@ -200,6 +202,8 @@ capture_script::capture_script(connection& db, const capture_plan& plan, compari
         {"of_published", update_columns_sql(db, table, row_values_sql(plan), "t")},
     };
     if (depth == comparison_depth::tenants) values_["is_unchanged"] = "0";
+    if (plan.history != history_step::begin_drop) values_["begin_drop"] = "";
+    if (plan.history != history_step::finish) values_["finish_drop"] = "";
     if (plan.is_refresh) values_["clearing"] = "";
     values_["publish_updated"] = fill("{new}");
     if (plan.is_template()) add_tenant_handling(is_rowid, values_);
@@ -238,7 +242,8 @@ std::string capture_install_script(connection& db, const capture_plan& plan) {
     const capture_script script(db, plan);
     return atomic_script(
         capture_shared_script() + (plan.is_template() ? script.fill("{check_tenants}\n\n") : "") +
-            script.fill("{check_scope}\n\n{install}\n\n{rule}\n\n{load}"),
+            script.fill("{check_scope}\n\n{install}\n\n{rule}\n\n{load}") +
+            (plan.drops_history ? script.fill("\n\n{drop_history}") : ""),
         plan.is_template() ? 3 : 2
     );
 }

@@ -38,13 +38,28 @@ RELEASE streamld_capture;
 INSERT INTO streamld_capture_guard (other_columns, other_conditions, failed)
 SELECT
     NOT {sets_columns}
-        AND (SELECT selection <> '*' AND (selection <> {selection} OR is_changed) FROM streamld_capture_record WHERE stream = {stream}),
+        AND (SELECT selection <> '*' AND (selection <> {selection} OR is_changed) FROM streamld_capture_record WHERE stream = {stream})
+        OR EXISTS (
+            SELECT 1
+            FROM streamld_meta
+            WHERE key IN (SELECT {hidden_prefix} || value FROM json_each({columns})) AND CAST(value AS INTEGER) > {chosen_at}),
     NOT {sets_conditions} AND {has_conditions} AND is_changed OR EXISTS (
         SELECT key, value FROM streamld_capture_condition, json_each(conditions) WHERE stream BETWEEN {range}
         EXCEPT SELECT key, value FROM json_each({conditions})
         EXCEPT SELECT key, value FROM json_each({former_conditions})),
     (SELECT {key} || {payload} FROM {table} AS t LIMIT 0)
 FROM (SELECT count(*) AS is_changed FROM streamld_capture_problems WHERE stream = {stream} AND problem = 'columns-changed');
+
+--- name: drop_history
+--- The effect of keep_current_rows() in store/capture/history.cpp. A gateway removes the events that this hides.
+-- Deletes the earlier events, and keeps only the current rows.
+UPDATE streamld_stream AS s
+SET kept_after = nullif(coalesce(kept_after, horizon), head), horizon = head,
+    has_trimmed_snapshot = has_trimmed_snapshot
+        OR EXISTS (SELECT 1 FROM streamld_event WHERE is_snapshot = 1 AND id > (s.id << 40) + s.horizon AND id <= (s.id << 40) + s.head),
+    purged_through = max(purged_through, coalesce((SELECT max(sequence) FROM streamld_latest WHERE stream = s.name AND deleted), 0))
+WHERE name BETWEEN {range};
+INSERT OR IGNORE INTO streamld_meta SELECT 'sweep.' || id, id FROM streamld_stream WHERE name BETWEEN {range};
 
 --- name: check_tenants
 --- The command has checked the tenants only in its own database.

@@ -29,6 +29,24 @@ BEGIN
     WHERE stream = NEW.stream;
 END;
 
+-- The key `capture_hidden:STREAM<tab>COLUMN` of streamld_meta has the time at which a published column was hidden. A
+-- current script checks that time and deletes the key, so this trigger stops only the scripts of 0.4.0.
+CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_columns BEFORE INSERT ON streamld_capture_record
+BEGIN
+    SELECT RAISE(ABORT, 'streamld: the stream has other columns now, so print this script again with --columns')
+    FROM streamld_meta
+    WHERE instr(key, 'capture_hidden:' || NEW.stream || char(9)) = 1
+        AND instr(NEW.columns, json_quote(substr(key, instr(key, char(9)) + 1)));
+END;
+
+-- If the client continues after that error, the capture has no record. This undoes the script at the end of its load.
+CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_load BEFORE DELETE ON streamld_capture_stale
+WHEN OLD.stream IN (SELECT stream FROM streamld_capture WHERE definition IS NULL OR definition = '')
+    AND OLD.stream NOT IN (SELECT stream FROM streamld_capture_record)
+BEGIN
+    SELECT RAISE(ROLLBACK, 'streamld: the script has failed, and the transaction was rolled back');
+END;
+
 -- Only a legacy capture publishes through this view. The engine records its own publishes; see state.hpp.
 CREATE TRIGGER IF NOT EXISTS streamld_capture_record_publish INSTEAD OF INSERT ON streamld_publish
 WHEN NEW.key IS NOT NULL
@@ -105,8 +123,7 @@ SELECT stream, problem, max(changes) AS changes, max(last_key) AS last_key, max(
 FROM (
     SELECT *, problem = 'changes-missed' AS is_outdated FROM streamld_capture_failure
     UNION ALL SELECT stream, problem, 0, NULL, NOT is_repairing FROM streamld_capture_stale
-    UNION ALL SELECT stream, problem, 0, NULL, 1 FROM streamld_capture_fault
-    UNION ALL SELECT stream, 'table-altered', 0, NULL, 0 FROM streamld_capture_record WHERE selection = '*' AND hidden_columns <> '[]')
+    UNION ALL SELECT stream, problem, 0, NULL, 1 FROM streamld_capture_fault)
 WHERE stream IN (SELECT stream FROM streamld_capture)
 GROUP BY stream, problem;
 
