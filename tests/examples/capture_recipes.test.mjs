@@ -5,7 +5,7 @@
 // The recipes of docs/guides/capture-migrations.md, with Django, Alembic and Active Record on both engines.
 
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
@@ -30,11 +30,16 @@ async function assertSqliteSettings(project, path) {
   await project.call("commit");
 }
 
-async function followRecipe(t, framework, database) {
-  // The migrations alone must leave a working capture.
+/** The gateway repairs nothing, because the migrations alone must leave a working capture. */
+function prepareGateway(t, database) {
   const gateway = new Gateway({ store: database.path ?? database.url, args: ["--capture-repair", "off"] });
   t.after(() => gateway.discard().finally(database.drop));
-  const { sql, liveTable, problems } = captureTools(gateway);
+  return { gateway, ...captureTools(gateway) };
+}
+
+/** Returns the project's directory. */
+async function followRecipe(t, framework, database) {
+  const { gateway, sql, liveTable, problems } = prepareGateway(t, database);
   const project = await openProject(t, framework, database.url);
   await project.apply("0001", [framework.createTable("orders", "order")]);
   if (database.path) await assertSqliteSettings(project, database.path);
@@ -68,13 +73,60 @@ async function followRecipe(t, framework, database) {
   await sql("UPDATE orders SET status = 'sent' WHERE id = 2");
   assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "paid" }, 2: { id: 2, status: "sent" } });
   assert.equal(await problems("orders"), "");
+
+  const restored = { 1: { id: 1, status: "paid", total: null }, 2: { id: 2, status: "sent", total: null } };
+  await project.call("roll_back", "0002");
+  assert.deepEqual(await liveTable("orders"), restored, "the first script publishes the column again");
+  await project.call("migrate", "0003");
+  assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "paid" }, 2: { id: 2, status: "sent" } });
+  return project.guide.dir;
 }
+
+/** Runs all migrations of the project in `dir` in a new deployment. */
+async function deploy(t, framework, database, dir) {
+  const { gateway, sql, liveTable, problems } = prepareGateway(t, database);
+  await gateway.start();
+  const project = await openProject(t, framework, database.url);
+  await project.call("add_migration", "0001", [framework.createTable("orders", "order")]);
+  await cp(dir, project.guide.dir, { recursive: true });
+  await project.call("migrate", "0003");
+  await sql("INSERT INTO orders (id, status, card) VALUES (1, 'new', 'secret')");
+  assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "new" } });
+  assert.equal(await problems("orders"), "");
+}
+
+async function undoHiding(t, database) {
+  const { gateway, sql, capture, events, liveTable } = prepareGateway(t, database);
+  await gateway.start();
+  const print = async (...options) => (await capture("orders", "--print", ...options)).stdout;
+  await sql("CREATE TABLE orders (id integer PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'new')");
+  const first = await print("--columns", "id,status");
+  await sql(first);
+  const hide = await print("--columns", "id", "--where", "status=new", "--drop-history");
+  await sql(hide);
+  assert.doesNotMatch(JSON.stringify(await events("orders")), /status/);
+  await assert.rejects(sql(first), /print this script again/);
+
+  await sql(await print("--columns", "id,status", "--where", "*"));
+  await sql(first);
+  assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "new" } });
+}
+
+const databases = Object.entries({ SQLite: freshFile, Postgres: freshDatabase });
 
 for (const framework of [django, alembic, rails]) {
   describe(`the migrations of ${framework.name} add, remove and narrow a capture`, { skip: framework.skip() }, () => {
-    test("on SQLite", async (t) => followRecipe(t, framework, await freshFile()));
-    test("on Postgres", async (t) => followRecipe(t, framework, await freshDatabase()));
+    for (const [engine, create] of databases) {
+      test(`on ${engine}`, async (t) => {
+        const dir = await followRecipe(t, framework, await create());
+        await deploy(t, framework, await create(), dir);
+      });
+    }
   });
+}
+
+for (const [engine, create] of databases) {
+  test(`on ${engine}, only a later script rolls back one that hides something`, async (t) => undoHiding(t, await create()));
 }
 
 const runSql = `
@@ -88,7 +140,8 @@ test("Django's RunSQL splits a script for SQLite correctly", { skip: django.skip
   const gateway = await startGateway(t, { engine: "sqlite" });
   const { sql, capture, liveTable } = captureTools(gateway);
   await sql('CREATE TABLE t (a TEXT, "end" TEXT UNIQUE, PRIMARY KEY (a, "end"))');
-  const { code, stderr } = await run("/usr/bin/python3", ["-c", runSql, gateway.path], { input: (await capture("t", "--print")).stdout });
+  const script = await capture("t", "--columns", "*", "--drop-history", "--print");
+  const { code, stderr } = await run("/usr/bin/python3", ["-c", runSql, gateway.path], { input: script.stdout });
   assert.equal(code, 0, stderr);
   await sql("INSERT INTO t VALUES ('x', 'y')");
   assert.deepEqual(await liveTable("t"), { '["x","y"]': { a: "x", end: "y" } });

@@ -25,8 +25,8 @@ const application = `
 async function useStreamld(t, store) {
   const gateway = await startGateway(t, { store });
   const { sql, capture, assertEqualTables } = captureTools(gateway);
-  await capture("orders");
-  await capture("notes", "--stream", "notes.{tenant}");
+  await capture("orders", "--columns", "*");
+  await capture("notes", "--stream", "notes.{tenant}", "--columns", "id");
   await sql("INSERT INTO orders VALUES (1, 'new', '4242'); INSERT INTO notes VALUES (1, 'north')");
   await assertEqualTables("orders");
   await gateway.stop();
@@ -67,7 +67,7 @@ test("removing streamld and its roles from Postgres", async (t) => {
   const sql = (text) => psqlOk(url, text);
   const objects = `
     SELECT nspname FROM pg_namespace WHERE nspname !~ '^pg_' UNION ALL SELECT tgname FROM pg_trigger
-    UNION ALL SELECT relname FROM pg_class UNION ALL SELECT rolname FROM pg_roles ORDER BY 1`;
+    UNION ALL SELECT proname FROM pg_proc UNION ALL SELECT relname FROM pg_class UNION ALL SELECT rolname FROM pg_roles ORDER BY 1`;
   await sql(application);
   const before = await sql(objects);
   await sql(await page.shell("streamld sql --engine postgres --roles"));
