@@ -117,7 +117,7 @@ describe("reading events", () => {
     const page = await open(t, "about:blank");
     await page.addInitScript(aimForLong);
     await page.goto(linkTo(gateway, "clicks"));
-    await page.getByText("Live", { exact: true }).waitFor();
+    await page.getByRole("row", { name: /"n":500/ }).waitFor(); // "Live" appears before the rows are drawn.
     let isOver = false;
     const busy = (async () => {
       while (!isOver) await fill(gateway, "clicks", 20);
@@ -136,6 +136,25 @@ describe("reading events", () => {
     await busy;
     await page.getByText("Live", { exact: true }).waitFor();
     assert.ok((await page.evaluate(() => window.aims)) >= 3, "dom/aim.ts waits for as long as aimForLong() says");
+  });
+
+  test("a tail draws the rows that are missing under the pointer", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "clicks", 500);
+    // The first 50 events do not fill this window, so the tail loads older ones, which push them down.
+    const page = await open(t, "about:blank", { viewport: { width: 1280, height: 2400 } });
+    await page.addInitScript(aimForLong);
+    const held = [];
+    await page.route(/\/streams\/clicks\/events/, (route) => held.push(route));
+    await page.goto(linkTo(gateway, "clicks"));
+    await page.getByRole("row", { name: /"n":500/ }).waitFor();
+    await until(() => held.length > 0, "the request for older events");
+    await page.mouse.move(300, 400);
+
+    await held[0].continue();
+
+    await page.getByRole("row", { name: /"n":450/ }).waitFor();
+    await page.locator(".grid__row:hover").waitFor();
   });
 
   test("the way back, and a reload, lead to where one was", async (t) => {
@@ -160,7 +179,7 @@ describe("reading events", () => {
     await page.goBack();
     await isThere();
     await page.getByRole("link", { name: "Consumers" }).click();
-    await page.getByText("No consumers yet").waitFor();
+    await page.getByText("No visible consumers").waitFor();
     await page.goBack();
     await isThere();
     await page.reload();

@@ -7,11 +7,14 @@ export class Aim {
   #isPressed = false;
   #isNear = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #place = "";
+  #x = -1;
+  #y = -1;
+  readonly #rows: HTMLElement;
   readonly #over: () => void;
 
   /** `over`: the rows may move again. */
   constructor(rows: HTMLElement, over: () => void, signal: AbortSignal) {
+    this.#rows = rows;
     this.#over = over;
     rows.addEventListener("pointerdown", () => {
       this.#isPressed = true;
@@ -31,8 +34,11 @@ export class Aim {
     return this.#isPressed;
   }
 
+  /** The pointer can also be over space whose rows are not drawn yet. It then aims at nothing. */
   get isNear(): boolean {
-    return this.#isNear;
+    if (!this.#isNear) return false;
+    const target = document.elementFromPoint(this.#x, this.#y);
+    return target !== this.#rows && this.#rows.contains(target);
   }
 
   /** It was something else: the wheel was turned, or a key was pressed. */
@@ -43,10 +49,10 @@ export class Aim {
   }
 
   #approach({ pointerType, clientX, clientY }: PointerEvent): void {
-    const place = `${clientX} ${clientY}`;
     // Rows that move under a pointer at rest tell of a movement, too.
-    if (pointerType !== "mouse" || place === this.#place) return;
-    this.#place = place;
+    if (pointerType !== "mouse" || (clientX === this.#x && clientY === this.#y)) return;
+    this.#x = clientX;
+    this.#y = clientY;
     this.#isNear = true;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.end(), aiming);
