@@ -9,10 +9,10 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
-import { tokenOf } from "../support/credentials.mjs";
+import { jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
 import { eventNumbers, linkTo } from "../support/dashboard.mjs";
 import { startGateway } from "../support/gateway.mjs";
-import { assertDense, fill, publish } from "../support/http.mjs";
+import { assertDense, call, fill, publish } from "../support/http.mjs";
 
 const question = "This gateway requires a token";
 const isAsked = (page) => page.getByRole("heading", { name: question }).waitFor();
@@ -112,6 +112,50 @@ describe("the dashboard, asked for a token", () => {
     await page.getByText(refusal).waitFor();
     await page.getByRole("row", { name: /"n":3/ }).waitFor();
     assertDense(await eventNumbers(page), 1, 3);
+  });
+
+  test("omits the totals for a user who may not read them, until another token is given", async (t) => {
+    const secret = "a-secret-of-more-than-thirty-two-bytes";
+    const gateway = await startClosedGateway(t, {}, ["--jwt-keys", operatorFile(secret, t), "--revocations", "revoked"]);
+    await fill(gateway, "mine", 3);
+    const page = await open(t, gateway.base);
+    let refusals = 0;
+    page.on("response", (response) => {
+      if (response.url().endsWith("/metrics") && response.status() === 403) refusals += 1;
+    });
+    const size = page.locator(".overview__figure", { hasText: "Store size" });
+    await answer(page, jwt("HS256", secret, { sub: "ann", streamld: { subscribe: ["mine"] } }));
+
+    await page.getByText("Visible to your token", { exact: true }).waitFor();
+    await size.waitFor({ state: "hidden" });
+    // The overview polls as often as the metrics would.
+    for (let polls = 0; polls < 4; polls += 1) await page.waitForResponse(/\/overview$/);
+    await page.goto(linkTo(gateway, "mine"));
+    await isLive(page);
+    await page.getByRole("link", { name: "Activity" }).click();
+    await page.getByText("These totals cover all streams").waitFor();
+    assert.doesNotMatch(await page.locator("main").innerText(), /could not be loaded|Connections/);
+    assert.ok(refusals <= 2, "only the request that awaited the token is repeated");
+
+    await page.getByRole("link", { name: "Overview" }).click();
+    await publish(gateway, "revoked", {}, { query: "?key=ann" });
+    await answer(page, tokenOf("tester"));
+    await size.getByText(/\d/).waitFor();
+  });
+
+  test("does not deny the consumers that the token may not see", async (t) => {
+    const gateway = await startClosedGateway(t, { reader: { subscribe: ["*"] } });
+    await fill(gateway, "orders", 3);
+    const saved = await call(gateway, "PUT", "/streams/orders/consumers/billing", { body: '{"offset":1}' });
+    assert.equal(saved.status, 200);
+    const page = await open(t, gateway.base);
+    await answer(page, tokenOf("reader"));
+
+    for (const view of ["overview", "streams/orders/consumers", "consumers?match=orders*"]) {
+      await page.goto(`${gateway.base}/#/${view}`);
+      await page.getByText("A token shows only the consumers that its grant allows.").waitFor();
+      assert.doesNotMatch(await page.locator("main").innerText(), /No consumers|billing/);
+    }
   });
 
   test("of an open gateway never shows the form", async (t) => {

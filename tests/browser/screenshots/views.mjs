@@ -28,7 +28,7 @@ export const shopViews = {
   publish: { hash: orders, open: (page) => press(page, "Publish"), shows: "Payload (JSON)" },
   consumers: { hash: `${orders}/consumers`, shows: "Stalled" },
   consumer: { hash: `${orders}/consumers`, open: openFirstRow, shows: "Resume at event" },
-  "consumers-empty": { hash: "#/streams/llm.responses.7f3a9c/consumers", shows: "No consumers yet" },
+  "consumers-empty": { hash: "#/streams/llm.responses.7f3a9c/consumers", shows: "No visible consumers" },
   "stream-subscribers": { hash: `${orders}/readers`, shows: "subscribers on this gateway" },
   schema: { hash: `${orders}/schema`, shows: "Violations" },
   "schema-empty": { hash: "#/streams/payments/schema", shows: "No schema" },

@@ -18,9 +18,10 @@ import {
   isRestricted,
   shareToken,
   signIn,
+  tokenChange,
 } from "./gateway/access.js";
 import { parseKeepingPayloads } from "./gateway/event_text.js";
-import { reach, readText } from "./gateway/rest.js";
+import { GatewayError, reach, readText } from "./gateway/rest.js";
 import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
 import { parseRoute, type Route } from "./route.js";
@@ -152,10 +153,16 @@ function header(): HTMLElement {
 
 function watchMetrics(): void {
   const look = async () => {
+    const used = access.value;
     try {
       const metrics = parseMetrics(await readText("./metrics"));
       app.history.set(record(app.history.value, metrics, Date.now() / 1000));
     } catch (error) {
+      if (error instanceof GatewayError && error.code === "forbidden") {
+        app.history.set({ ...noHistory, isForbidden: true });
+        await tokenChange(used);
+        return;
+      }
       app.history.set({
         ...app.history.value,
         fault: error instanceof Error ? error.message : String(error),

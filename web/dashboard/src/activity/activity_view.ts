@@ -60,12 +60,20 @@ export function showActivity(outlet: HTMLElement, { history }: App, signal: Abor
     return value;
   });
   const fault = element("p", "notice", { role: "status", "data-tone": "bad" });
+  const refusal = element(
+    "p",
+    "hint",
+    {},
+    "These totals cover all streams, so they require the subscribe permission for *.",
+  );
   const plots = charts.map((options) => chart(options, signal));
   const grid = element("div", "activity__charts", {}, ...plots.map((plot) => plot.element));
   const title = element("h1", "", {}, "Activity on this gateway");
-  outlet.append(element("div", "activity", { tabindex: 0 }, title, fault, list, grid));
+  outlet.append(element("div", "activity", { tabindex: 0 }, title, fault, refusal, list, grid));
 
-  history.watch(({ points, latest, fault: why }) => {
+  history.watch(({ points, latest, fault: why, isForbidden = false }) => {
+    refusal.hidden = !isForbidden;
+    list.hidden = grid.hidden = isForbidden;
     setText(fault, why ? `The metrics could not be loaded: ${why}` : "");
     for (const plot of plots) plot.show(points);
     figures.forEach(([, read], index) => {

@@ -23,6 +23,8 @@ export interface History {
   readonly latest: Metrics | undefined;
   /** Why there are no figures, for people. */
   readonly fault: string | undefined;
+  /** True if the user may not read the metrics. */
+  readonly isForbidden?: boolean;
 }
 
 export const noHistory: History = { points: [], latest: undefined, fault: undefined };

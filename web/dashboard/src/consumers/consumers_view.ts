@@ -13,6 +13,7 @@ import { complaintOf, GatewayError, readJson, streamPath } from "../gateway/rest
 import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
 import { type Consumer, consumerColumns, consumerLine, type Line } from "./consumer_line.js";
 import { consumerPane } from "./consumer_pane.js";
+import { consumerVisibility } from "./visibility.js";
 
 export function showConsumers(
   outlet: HTMLElement,
@@ -34,7 +35,7 @@ export function showConsumers(
     lines = new Map(consumers.map((one) => [one.consumer, lineOf(one, lines, oldest, now)]));
     grid.setRows([...lines.values()]);
     if (opened !== undefined) selected.set(lines.get(opened));
-    setText(total, plural(lines.size, "consumer"));
+    setText(total, `${plural(lines.size, "consumer")} visible`);
     none.hidden = lines.size > 0 || side.isOpen;
     grid.element.hidden = !none.hidden;
     if (!none.hidden && !none.hasChildNodes()) none.append(noConsumers(stream));
@@ -98,7 +99,8 @@ function noConsumers(stream: string): HTMLElement {
     "section",
     "first",
     {},
-    element("h2", "first__title", {}, "No consumers yet"),
+    element("h2", "first__title", {}, "No visible consumers"),
+    element("p", "", {}, consumerVisibility),
     element(
       "p",
       "",

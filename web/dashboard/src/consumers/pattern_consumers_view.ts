@@ -13,6 +13,7 @@ import { complaintOf, readJson } from "../gateway/rest.js";
 import { refreshPause } from "../gateway/stream_info.js";
 import { navigate } from "../route.js";
 import type { PaneActions } from "./consumer_pane.js";
+import { consumerVisibility } from "./visibility.js";
 
 interface PatternConsumer {
   readonly consumer: string;
@@ -33,7 +34,12 @@ export function showPatternConsumers(
       const consumers = await readConsumers(match, signal);
       grid.setRows(consumers);
       const total = plural(consumers.length, "consumer");
-      setText(status, consumers.length < consumersMax ? total : `The first ${total}`);
+      if (consumers.length === 0) setText(status, `No visible consumers. ${consumerVisibility}`);
+      else
+        setText(
+          status,
+          consumers.length < consumersMax ? `${total} visible` : `The first ${total}`,
+        );
     } catch (error) {
       setText(status, complaintOf(error));
     }

@@ -32,6 +32,18 @@ export function currentToken(): Promise<string | undefined> {
   });
 }
 
+/** Waits until the page no longer uses this token or cookie. */
+export function tokenChange(before: Access): Promise<void> {
+  return new Promise((resolve) => {
+    const over = new AbortController();
+    access.watch((now) => {
+      if (now === before) return;
+      resolve();
+      over.abort();
+    }, over.signal);
+  });
+}
+
 /** The gateway did not take what was shown. Many requests may have shown it: the first to come back asks for another. */
 export function refuseToken(shown: string | undefined): void {
   const { isWanted, token } = access.value;

@@ -4,6 +4,7 @@ import { chart } from "../activity/chart.js";
 import type { History } from "../activity/history.js";
 import { storeBytes, total } from "../activity/metrics.js";
 import type { App } from "../app.js";
+import { consumerVisibility } from "../consumers/visibility.js";
 import { element, setText } from "../dom/element.js";
 import { bytes, count, named, rate, span, time } from "../dom/format.js";
 import { repeat } from "../dom/schedule.js";
@@ -38,7 +39,7 @@ class OverviewView {
   readonly #subscribers = figure("Subscribers", "#/readers", "On this gateway only");
   readonly #size = figure("Store size", "#/activity", "On disk, all streams");
   readonly #streams = figure("Streams", "#/streams", "");
-  readonly #consumers = figure("Consumers", undefined, "");
+  readonly #consumers = figure("Consumers", undefined, "Visible to you");
   readonly #busiest = ranking("streams", "Busiest streams", ["Stream", "Head", "Events/s"]);
   readonly #lagging = ranking("consumers", "Consumers with the most lag", [
     "Consumer",
@@ -86,7 +87,8 @@ class OverviewView {
     }
   }
 
-  showMetrics({ latest, fault }: History): void {
+  showMetrics({ latest, fault, isForbidden = false }: History): void {
+    this.#subscribers.element.hidden = this.#size.element.hidden = isForbidden;
     const size = latest ? storeBytes(latest) : 0; // 0 until Postgres has reported it.
     const missing = fault === undefined ? "–" : "Unknown";
     setText(this.#subscribers.value, latest && !fault ? count(total(latest, "readers")) : missing);
@@ -111,8 +113,7 @@ class OverviewView {
     this.#chart.show(rates);
     setText(this.#streams.value, count(streams) + (streamsTruncated ? "+" : ""));
     setText(this.#consumers.value, count(consumers) + (consumersTruncated ? "+" : ""));
-    const scope = overview.filtered ? "Visible to your token" : "In the store";
-    for (const { note } of [this.#streams, this.#consumers]) setText(note, scope);
+    setText(this.#streams.note, overview.filtered ? "Visible to your token" : "In the store");
     this.#busiest.show(
       busiestRows(overview),
       windowMs > 0
@@ -122,8 +123,8 @@ class OverviewView {
     this.#lagging.show(
       laggingRows(overview),
       consumers > 0
-        ? "All consumers have caught up."
-        : "No consumers. A consumer appears here after it saves an offset.",
+        ? "All visible consumers have caught up."
+        : `No visible consumers. A consumer appears here after it saves an offset. ${consumerVisibility}`,
     );
   }
 
