@@ -2,11 +2,13 @@
 // builds: release
 // tools: jq
 //
-// Runs the pages on stream names, authentication and JWTs.
+// Runs the pages on stream names, authentication, JWTs and revocation.
 
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 async function runPage(t, name) {
   const page = await openManualPage(t, `docs/${name}`);
@@ -57,4 +59,32 @@ test("jwt.md: a gateway enforces the example's grant, and an audience excludes t
 
   await assertOnlyBillingSavesOffsets(page, "$JWT");
   assert.match(await page.shell('echo "$JWT" | streamld token explain --jwt-keys jwt.key --jwt-audience other', { fails: true }), /`aud`/);
+});
+
+test("revocation.md: a renamed stream keeps its entries, and a retired one needs no setting", async (t) => {
+  const page = await openManualPage(t, "docs/reference/revocation.md");
+  const manual = await readFile(new URL("../../docs/reference/revocation.md", import.meta.url), "utf8");
+  const [, retire] = /```sql name=retire\s+([^`]*)```/.exec(manual);
+  const serve = "streamld serve --jwt-keys jwt.key";
+  const query = (sql) => page.shell(`sqlite3 -cmd '.timeout 60000' streamld.db "${sql}"`);
+  async function runUntilRecorded(stream) {
+    await page.start("gateway", `${serve} --revocations ${stream}`);
+    assert.equal(await statusOf(page, '-H "Authorization: Bearer $JWT"', "/streams"), 401);
+    await until(() => query(`SELECT 1 FROM streamld_meta WHERE key = 'protected_stream:${stream}'`), "the record");
+    await page.stop("gateway");
+  }
+  await page.shell(`(umask 077; openssl rand -hex 32 > jwt.key)
+    JWT=$(streamld token sign --key-file jwt.key --subject ann --subscribe '*')
+    streamld sql --engine sqlite | sqlite3 -bail streamld.db
+    streamld publish revocations --store streamld.db --key ann '{}'`);
+  await runUntilRecorded("revocations");
+  assert.match(await page.shell(`${serve} --revocations blocked`, { fails: true }), /Stop using a stream/);
+
+  await page.shell("streamld read revocations --store streamld.db --json | streamld publish blocked --store streamld.db --envelope");
+  await query(retire);
+  await runUntilRecorded("blocked");
+
+  await query(retire.replace(":revocations", ":blocked"));
+  await page.start("gateway", serve);
+  assert.equal(await statusOf(page, '-H "Authorization: Bearer $JWT"', "/streams"), 200);
 });

@@ -114,7 +114,8 @@ test("http-monitoring.md, and the internal paths that http.md names", async (t) 
   const headers = { Host: "other.example" };
 
   assert.equal((await check("GET /healthz", 200, { headers })).text.trim(), "ok");
-  assert.match((await check("GET /metrics", 200, { headers })).text, /^streamld_connections /m);
+  assert.match((await check("GET /metrics", 200)).text, /^streamld_connections /m);
+  await check("GET /metrics", 403, { headers });
   await check("GET /overview", 200, { fields: { windowMs: 0, events: 0, streams: 1, busiestStreams: [] } });
   await check("GET /streamld/status", 200, { fields: { store: "writable", problemsTruncated: false, filtered: false } });
   await check("GET /streamld/status", 403, { headers });

@@ -25,7 +25,7 @@ function stable(message) {
 
 test("the gateway replies as the page shows", async (t) => {
   const { token } = JSON.parse(firstBlock("json send"));
-  const tokens = operatorFile(`${token} {"publish":["*"],"subscribe":["*"]}\n`, t);
+  const tokens = operatorFile(`${token} {"publish":["*"],"subscribe":["*"],"consumers":["billing"]}\n`, t);
   const gateway = await startGateway(t, { args: ["--tokens", tokens, "--heartbeat", "1s"] });
 
   await withWs(gateway, "?heartbeat=message", async (client) => {
@@ -52,7 +52,7 @@ test("the JavaScript example logs the payloads of its stream", async (t) => {
 });
 
 test("the JSON-LD example subscribes to the stream that its URL identifies", async (t) => {
-  const gateway = await startGateway(t, { args: ["--public-url", "https://events.example"] });
+  const gateway = await startGateway(t, { args: ["--public-url", "https://events.example", "--insecure-open"] });
 
   const reply = await withWs(gateway, "", (client) => client.ask(JSON.parse(firstBlock("json"))));
 
