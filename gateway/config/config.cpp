@@ -311,7 +311,7 @@ config_change take_changes(const config& newer, config& in_force) {
             bool is_taken = row.is_reloadable && is_same_door;
             if (is_taken) row.copy(newer, in_force);
             // The authentication that allows this setting begins only with a restart.
-            if (is_taken && find_exposure(in_force)) {
+            if (is_taken && !before.credentials.are_given() && find_exposure(in_force)) {
                 row.copy(before, in_force);
                 is_taken = false;
             }
