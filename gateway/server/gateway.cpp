@@ -10,7 +10,6 @@
 #include "server/health_monitor.hpp"
 #include "server/mirror_thread.hpp"
 #include "server/revocation_follower.hpp"
-#include "server/revocation_guard.hpp"
 #include "server/store_start.hpp"
 #include "store/open_store.hpp"
 
@@ -93,7 +92,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     retention::lease_registry& leases = services_.leases;
     service_list& list = background_;
 
-    if (settings.credentials.has_users()) list.add<revocation_guard>({}, loop, engine, who_);
+    guard_ = &list.add<revocation_guard>({}, loop, engine, who_);
     list.add<schemas::schema_watch>({}, loop, engine, schemas_);
     if (who_.revocations() != nullptr)
         list.add<revocation_follower>(
@@ -137,6 +136,7 @@ void gateway::start() {
 
 bool gateway::take_settings(const config& changed) {
     set_limits(changed);
+    guard_->prepare_reload(changed.credentials);
     rules_.configure(changed.retention);
     schemas_.configure(changed.schema_files);
     const auto shared = std::make_shared<const config>(changed);

@@ -14,6 +14,7 @@
 #include "server/key_refresher.hpp"
 #include "server/memory_watch.hpp"
 #include "server/open_addresses.hpp"
+#include "server/revocation_guard.hpp"
 #include "server/service_list.hpp"
 #include "server/shard.hpp"
 #include "store/engine.hpp"
@@ -93,7 +94,8 @@ private:
     summary_cache summaries_;
     api::shared_services services_;
     service_list background_;
-    key_refresher* keys_ = nullptr; // One of background_.
+    key_refresher* keys_ = nullptr;     // One of background_.
+    revocation_guard* guard_ = nullptr; // One of background_.
     shard_list shards_;
 };
 
