@@ -88,7 +88,13 @@ std::string folder_of_file(const std::string& path) {
 // Not by open(): to close another descriptor of a database would drop the locks of SQLite on it, if
 // another thread has opened it meanwhile.
 void make_shareable_file(const std::string& path) noexcept {
-    static_cast<void>(::mknod(path.c_str(), S_IFREG | 0660, 0));
+    // SQLite follows a symbolic link to a missing file, but mknod() does not.
+    constexpr int links_max = 40;
+    std::filesystem::path file = path;
+    std::error_code fault;
+    for (int links = 0; links < links_max && std::filesystem::is_symlink(file, fault); ++links)
+        file = file.parent_path() / std::filesystem::read_symlink(file, fault);
+    static_cast<void>(::mknod(file.c_str(), S_IFREG | 0660, 0));
 }
 
 std::string missing_file_rights(const std::string& path) {
