@@ -31,8 +31,8 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
         request.common_headers.push_back(std::move(each));
 }
 
-/// For an open gateway. With tokens, neither a proxy's visitor nor a page under another name has
-/// one.
+/// Only an open gateway needs this check: neither a proxy's visitor nor a page under another host
+/// name has a token.
 void require_local_client(const exchange& request) {
     const bool is_allowed = request.shard.settings.is_insecure_open;
     if (!is_allowed && net::has_remote_client(request.request()))
@@ -40,8 +40,7 @@ void require_local_client(const exchange& request) {
             kind::forbidden,
             concat(
                 "this gateway requires no token, so it serves only its own machine, and the "
-                "request "
-                "seems to come through a proxy; ",
+                "request seems to come through a proxy; ",
                 auth::open_gateway_remedies
             )
         );
