@@ -144,6 +144,20 @@ BOOST_DATA_TEST_CASE(only_postgres_limits_a_group_to_one_leader, engines(), trie
     BOOST_TEST(claim("g", "b", 9));
 }
 
+BOOST_DATA_TEST_CASE(protected_streams_are_listed_once_in_byte_order, engines(), tried) {
+    contract_store opened(tried);
+    store_fixture& store = opened.fixture;
+    auto& retention = retention_store_of(store.engine());
+    BOOST_TEST(store.loop.await(retention.protected_streams(in_time())).empty());
+
+    store.publish("unprotected", "1");
+    for (const char* stream : {"b", "é", "a:b%", "Z", "b"})
+        store.loop.await(retention.protect(stream, in_time()));
+
+    const std::vector<std::string> expected{"Z", "a:b%", "b", "é"};
+    BOOST_TEST(store.loop.await(retention.protected_streams(in_time())) == expected);
+}
+
 BOOST_DATA_TEST_CASE(the_watcher_names_every_stream_of_a_large_transaction, engines(), tried) {
     contract_store opened(tried);
     store_fixture& store = opened.fixture;

@@ -4,12 +4,13 @@ import http from "node:http";
 import { connect } from "node:net";
 
 /** Returns the address of the gateway's `/` behind it. Many a proxy passes no WebSocket on. */
-export async function startPrefixProxy(t, gateway, prefix, { passesSockets = true } = {}) {
+export async function startPrefixProxy(t, gateway, prefix, { passesSockets = true, addedHeaders = {} } = {}) {
   const strip = (url) => (url.startsWith(`${prefix}/`) ? url.slice(prefix.length) : null);
   const server = http.createServer((request, answer) => {
     const path = strip(request.url);
     if (path === null) return answer.writeHead(404).end();
-    const { method, headers } = request;
+    const { method } = request;
+    const headers = { ...request.headers, ...addedHeaders };
     const onward = http.request({ host: "127.0.0.1", port: gateway.port, method, path, headers }, (response) => {
       answer.writeHead(response.statusCode, response.headers);
       response.pipe(answer);

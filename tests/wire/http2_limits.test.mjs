@@ -39,7 +39,7 @@ import {
 import { expectGauge, expectIdle, expectLimits, expectStreams, limitsReachedBy } from "./support/http2_metrics.mjs";
 import { mayEscalateErrors } from "./support/http2_rows.mjs";
 
-const withProxy = (...args) => ({ args: ["--shards", "1", "--trusted-proxy", "unix", ...args], unixSocket: true });
+const withProxy = (...args) => ({ args: ["--shards", "1", "--trusted-proxy", "unix", "--insecure-open", ...args], unixSocket: true });
 const expectHealthy = (client) => client.get("/healthz").expectResponse(200);
 /** Starts a publish, and resolves when its handler waits for the body. */
 const holdStream = (client) => client.request(publishFields("held", { expect: "100-continue" })).expect(100);

@@ -26,7 +26,7 @@ import { WsClient, withWs } from "../../support/websocket.mjs";
 
 const grants = {
   keeper: { publish: ["*"], subscribe: ["*"], admin: true },
-  reader: { subscribe: ["orders.*"] },
+  reader: { subscribe: ["orders.*"], consumers: ["*"] },
   writer: { publish: ["orders.*"] },
   admin: { publish: ["orders.*"], admin: true },
   // Rights are not worth anything elsewhere, and `admin` adds to `publish` only.

@@ -1,11 +1,11 @@
 // engines: sqlite
 // builds: broad asan
 //
-// A token may name the consumers whose saved offsets it uses. No way leads to another one's.
+// A token uses only the saved offsets of the consumers that it lists, or of the streams that it administers.
 
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
-import { as, operatorFile, tokenLines, tokenOf } from "../../support/credentials.mjs";
+import { as, assertWantsMoreRights, operatorFile, tokenLines, tokenOf } from "../../support/credentials.mjs";
 import { sharedGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, publish } from "../../support/http.mjs";
 import { withSse } from "../../support/sse.mjs";
@@ -17,6 +17,7 @@ const grants = {
   reader: { subscribe: ["*"] },
   billing: { ...all, consumers: ["billing", "billing.*"] },
   none: { ...all, consumers: [] },
+  localAdmin: { publish: ["own"], subscribe: ["*"], admin: true },
 };
 
 describe("consumers", () => {
@@ -30,12 +31,23 @@ describe("consumers", () => {
     for (const consumer of ["billing", "search"]) assert.equal((await save("keeper", consumer, 1)).status, 200);
   });
 
-  test("a grant that names none may use each, as ever", async () => {
-    assert.equal((await save("reader", "search", 1)).status, 200);
-    assert.deepEqual(names(await ask("reader", "GET", at("s", "/consumers"))), ["billing", "search"]);
+  test("a grant without `consumers` allows none", async () => {
+    const refusal = await save("reader", "search", 3);
+    assertWantsMoreRights(refusal);
+    assert.match(refusal.json.detail, /`consumers`.*search.*empty by default/);
+    assertWantsMoreRights(await save("reader", "new", 3));
+    assertWantsMoreRights(await ask("reader", "PUT", "/consumers/new?prefix=s", { body: '{"position":"0"}' }));
+    assert.deepEqual(names(await ask("reader", "GET", at("s", "/consumers"))), []);
   });
 
-  test("one that names some may use those", async () => {
+  test("an administrator needs no list, but only on the streams that it administers", async () => {
+    await publish(gateway, "own", 1, { headers: as("localAdmin") });
+    assert.equal((await ask("localAdmin", "PUT", at("own", "/consumers/any"), { body: '{"offset":1}' })).status, 200);
+    assertWantsMoreRights(await save("localAdmin", "search", 3));
+    assertWantsMoreRights(await ask("localAdmin", "PUT", "/consumers/any?match=*", { body: '{"position":"0"}' }));
+  });
+
+  test("a grant allows the consumers that it lists", async () => {
     assert.equal((await save("billing", "billing", 1)).status, 200);
     assert.equal((await save("billing", "billing.eu", 1)).status, 200);
     assert.equal((await ask("billing", "GET", at("s", "/events?consumer=billing"))).status, 200);
@@ -56,8 +68,10 @@ describe("consumers", () => {
       ["GET", events, "text/event-stream"],
       ["GET", "/events?stream=s&%63onsumer=search"],
     ]) {
-      const answer = await ask("billing", method, path, { headers: { accept: accept ?? "*/*" } });
-      assert.equal(answer.status, 403, `${method} ${path} ${accept}`);
+      for (const role of ["billing", "reader"]) {
+        const answer = await ask(role, method, path, { headers: { accept: accept ?? "*/*" } });
+        assert.equal(answer.status, 403, `${role}: ${method} ${path} ${accept}`);
+      }
     }
     assertProblem(await save("billing", "search", 3), 403, "forbidden");
     assert.equal((await ask("keeper", "GET", at("s", "/consumers/search"))).json.offset, 1);
@@ -85,6 +99,8 @@ describe("consumers", () => {
       };
       await withWs(gateway, query, ways, { headers });
     }
+    const saveAsReader = (socket) => socket.ask({ "@type": "SaveOffset", stream: "s", consumer: "search", offset: 3 });
+    assert.match((await withWs(gateway, "", saveAsReader, { headers: as("reader") })).type, /forbidden$/);
     await withWs(gateway, "?stream=s&consumer=search", async (socket) => {
       socket.send({ "@type": "Authenticate", token: tokenOf("billing") });
       assert.match((await socket.typed("Error")).type, /forbidden$/);

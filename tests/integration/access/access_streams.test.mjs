@@ -17,7 +17,7 @@ import { WsClient, withWs } from "../../support/websocket.mjs";
 
 const grants = {
   keeper: { publish: ["*"], subscribe: ["*"], admin: true },
-  reader: { subscribe: ["orders.*", "http*"] }, // A name is judged as it is resolved, not as it was sent.
+  reader: { subscribe: ["orders.*", "http*"], consumers: ["*"] }, // A name is judged as it is resolved, not as it was sent.
   writer: { publish: ["orders.*", "http*"] },
   nobody: {},
 };

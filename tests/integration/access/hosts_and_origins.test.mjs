@@ -14,7 +14,7 @@ import { WsClient, withWs } from "../../support/websocket.mjs";
 
 describe("hosts and origins", () => {
   const listed = "https://d.example";
-  const gateway = sharedGateway({ args: ["--allow-origin", listed, "--public-url", "https://gw.example/base"] });
+  const gateway = sharedGateway({ args: ["--allow-origin", listed, "--public-url", "https://gw.example/base", "--insecure-open"] });
   const get = (path, headers) => call(gateway, "GET", path, { headers });
 
   test("only this server's own names are a Host, but for probes", async () => {
@@ -26,7 +26,8 @@ describe("hosts and origins", () => {
     for (const host of ["evil.example", "localhost.evil.example", "127.0.0.1.evil.example", "10.0.0.1", "gw.example.evil", "127.0.0.2"]) {
       assertProblem(await get("/streams", { host }), 403, "forbidden", host);
       assertProblem(await call(gateway, "POST", at("rebound", "/events"), { headers: { host }, body: "1" }), 403, "forbidden", host);
-      for (const probe of ["/healthz", "/readyz", "/metrics"]) {
+      assertProblem(await get("/metrics", { host }), 403, "forbidden", host);
+      for (const probe of ["/healthz", "/readyz"]) {
         assert.equal((await get(probe, { host, origin: "https://evil.example" })).status, 200, probe);
       }
     }

@@ -105,7 +105,7 @@ describe("an HTTP/1.1 connection", () => {
   });
 
   test("of a proxy does not count for a client whose SSE response has ended", async (t) => {
-    const limited = await startGateway(t, { args: ["--max-connections-per-address", "1", "--trusted-proxy", "127.0.0.1"] });
+    const limited = await startGateway(t, { args: ["--max-connections-per-address", "1", "--trusted-proxy", "127.0.0.1", "--insecure-open"] });
     const client = "X-Forwarded-For: 192.0.2.1";
     const pooled = await connect(t, limited);
     await subscribe(pooled, "job", client);

@@ -20,8 +20,8 @@ async function linksOf(gateway, headers = {}) {
 }
 
 describe("links", () => {
-  const prefixed = sharedGateway({ args: ["--public-url", "https://example.com/events/"] });
-  const proxied = sharedGateway({ args: ["--trusted-proxy", "127.0.0.1"] });
+  const prefixed = sharedGateway({ args: ["--public-url", "https://example.com/events/", "--insecure-open"] });
+  const proxied = sharedGateway({ args: ["--trusted-proxy", "127.0.0.1", "--insecure-open"] });
 
   test("below a path they are whole URLs under the public one", async () => {
     const { location, next, stream } = await linksOf(prefixed);

@@ -45,7 +45,10 @@ test("a cipher must be allowed by both openssl.cnf and the gateway", async (t) =
 });
 
 test("only a request that a browser has coalesced onto the gateway's HTTP/2 connection gets 421", async (t) => {
-  const gateway = await startWithCertificate(t, { names: "DNS:*.shop.example", args: ["--public-url", "https://events.shop.example"] });
+  const gateway = await startWithCertificate(t, {
+    names: "DNS:*.shop.example",
+    args: ["--public-url", "https://events.shop.example", "--insecure-open"],
+  });
   const status = (version, serverName, host) =>
     curl(
       "-k",

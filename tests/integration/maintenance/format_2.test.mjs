@@ -14,6 +14,7 @@ import { forThisVersion, freshDatabase, psqlOk } from "../../support/postgres.mj
 import { sqliteOk } from "../../support/process.mjs";
 import { readSample, samplePath } from "../../support/releases.mjs";
 import { rulePath, setRule } from "../../support/retention.mjs";
+import { accepts, asUser, loginArgs } from "../../support/revocations.mjs";
 import { command, exportOf } from "../../support/transfer.mjs";
 
 const roles = await command(["sql", "--engine", "postgres", "--roles"]);
@@ -60,6 +61,13 @@ test("on Postgres, the printed migration gives the definitions and grants of a n
     SELECT relname, pg_get_viewdef(oid), relacl FROM pg_class WHERE relnamespace = 'streamld'::regnamespace ORDER BY 1;`;
   assert.equal(await psqlOk(old, definitions), await psqlOk(fresh, definitions));
   await assertWhole(old);
+});
+
+test("on Postgres, a gateway without privileges can check the store for revocations", async (t) => {
+  const store = `${await createDatabase(t)}?options=-crole%3Dstreamld_gateway`;
+  const gateway = await startGateway(t, { store, args: loginArgs(t) });
+  await accepts(gateway, asUser("ann"));
+  await gateway.stop();
 });
 
 test("on Postgres, a gateway without privileges lacks only closeAfter until the owner's gateway starts", async (t) => {

@@ -1,16 +1,18 @@
 // engines: sqlite
 // builds: quick asan tsan
 //
-// What /metrics says of chosen streams.
+// What /metrics says of chosen streams, and who may read it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startClosedGateway } from "../../support/closed_gateway.mjs";
-import { as } from "../../support/credentials.mjs";
+import { as, assertWantsMoreRights, bearer, jwt, operatorFile } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, fill } from "../../support/http.mjs";
-import { metric, parseMetrics } from "../../support/metrics.mjs";
+import { metric, parseMetrics, readMetrics } from "../../support/metrics.mjs";
 import { eventsFor, publishMany } from "../../support/publish_many.mjs";
+import { asUser, secret, withHeaders } from "../../support/revocations.mjs";
+import { problemsOf } from "../../support/status.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 test("a consumer's lag is the events that are there, of the streams that were chosen and may be seen", async (t) => {
@@ -39,6 +41,47 @@ test("a consumer's lag is the events that are there, of the streams that were ch
   const lost = ["news mailer 0", "news search 0", "orders.eu mailer 0", "orders.us mailer 3", "orders.us search 0"];
   assert.deepEqual(await lags("tester", "streamld_consumer_lost_events"), lost);
   assert.deepEqual(await lags("guest", "streamld_consumer_lost_events"), ["news mailer 0"]);
+});
+
+test("a monitoring token sees the consumers of its streams, but cannot move their offsets", async (t) => {
+  const gateway = await startClosedGateway(t, { prometheus: { subscribe: ["orders"] } }, ["--metrics-stream", "*"]);
+  for (const stream of ["orders", "private"]) {
+    await fill(gateway, stream, 10, 5);
+    await call(gateway, "PUT", at(stream, "/consumers/billing"), { body: '{"offset":2}' });
+  }
+  const monitor = withHeaders(gateway, as("prometheus"));
+
+  const lags = (await readMetrics(monitor)).samples.filter(({ name }) => name === "streamld_consumer_lag_events");
+  const problems = await problemsOf(monitor);
+
+  assert.deepEqual(
+    lags.map(({ labels }) => `${labels.stream} ${labels.consumer}`),
+    ["orders billing"],
+  );
+  assert.deepEqual(
+    problems.map(({ stream, consumer }) => `${stream} ${consumer}`),
+    ["orders billing"],
+  );
+  assertWantsMoreRights(await call(monitor, "PUT", at("orders", "/consumers/billing"), { body: '{"offset":10}' }));
+});
+
+test("a user gets the metrics only with the permission to read all streams", async (t) => {
+  const gateway = await startClosedGateway(t, {}, [
+    ...["--jwt-keys", operatorFile(secret, t), "--user-header", "X-User", "--trusted-proxy", "127.0.0.1"],
+    ...["--jwt-grant", '{"subscribe":["orders.{sub}"]}', "--jwt-grant", '{"require":{"sub":"operator"},"subscribe":["*"]}'],
+    ...["--anonymous-grant", '{"subscribe":["*"]}'],
+  ]);
+  const get = (path, headers) => call(withHeaders(gateway, headers), "GET", path);
+  const throughProxy = (name) => ({ "x-user": name, "sec-fetch-site": "same-origin" });
+  const withClaim = (...subscribe) => bearer(jwt("HS256", secret, { sub: "ann", streamld: { subscribe } }));
+
+  for (const headers of [asUser("ann"), throughProxy("ann"), withClaim("orders.*", "*.eu")]) {
+    const refusal = await get("/metrics", headers);
+    assertWantsMoreRights(refusal);
+    assert.match(refusal.json.detail, /`subscribe` permission for `\*`/);
+    assert.equal((await get("/streamld/status", headers)).status, 200);
+  }
+  for (const headers of [asUser("operator"), throughProxy("operator"), withClaim("*")]) assert.equal((await get("/metrics", headers)).status, 200);
 });
 
 test("a client's error does not count as a failed publish, which fires a critical alert", async (t) => {

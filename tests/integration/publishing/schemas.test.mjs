@@ -25,7 +25,7 @@ const comesToAnswer = (gateway, stream, status) =>
   until(async () => (await post(gateway, stream, "{}")).status === status, `${stream} answers ${status}`);
 
 describe("a schema", () => {
-  const gateway = sharedGateway({ args: [...durableArgs, "--webhooks", operatorFile("hook github a-secret-of-some-length\n")] });
+  const gateway = sharedGateway({ args: [...durableArgs, "--insecure-open", "--webhooks", operatorFile("hook github a-secret-of-some-length\n")] });
 
   test("refuses a batch whole, and names its lines", async () => {
     await setSchema(gateway, "batch", withId);

@@ -141,9 +141,9 @@ describe("webhooks", () => {
   });
 });
 
-describe("webhooks of an open gateway", () => {
+describe("webhooks with --insecure-open", () => {
   test("a signature that is there must be right", async (t) => {
-    const gateway = await startGateway(t, { args: ["--webhooks", operatorFile(rules, t)] });
+    const gateway = await startGateway(t, { args: ["--webhooks", operatorFile(rules, t), "--insecure-open"] });
     const send = (request) => call(gateway, "POST", at("git.a", "/events"), request);
 
     await publish(gateway, "git.a", {});

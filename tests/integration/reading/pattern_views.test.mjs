@@ -222,7 +222,7 @@ describe("views of a pattern", () => {
 });
 
 test("a token sees only its streams in a start, and uses only consumers of patterns that it covers", async (t) => {
-  const tokens = operatorFile(tokenLines({ writer: { publish: ["*"] }, reader: { subscribe: ["p.a*"] } }), t);
+  const tokens = operatorFile(tokenLines({ writer: { publish: ["*"] }, reader: { subscribe: ["p.a*"], consumers: ["c"] } }), t);
   const gateway = await startGateway(t, { args: ["--tokens", tokens] });
   for (const stream of ["p.a", "p.secret"]) await call(gateway, "POST", at(stream, "/events?key=k"), { headers: as("writer"), body: "1" });
   const ask = (method, path, body) => call(gateway, method, path, { headers: as("reader"), body });

@@ -35,7 +35,7 @@ async function described(gateway, name) {
 describe("the gateway's descriptions", () => {
   const gateway = sharedGateway();
   const guarded = sharedGateway({ args: ["--tokens", operatorFile(tokenLines({ nobody: {} }))] });
-  const prefixed = sharedGateway({ args: ["--public-url", "https://example.com/events/"] });
+  const prefixed = sharedGateway({ args: ["--public-url", "https://example.com/events/", "--insecure-open"] });
   let openapi;
   let asyncapi;
   before(async () => {

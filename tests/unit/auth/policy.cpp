@@ -5,6 +5,8 @@
 using streamld::auth::decide;
 using streamld::auth::decision;
 using streamld::auth::grant;
+using streamld::auth::may_monitor_consumer;
+using streamld::auth::may_see_totals;
 using streamld::auth::may_use_consumer;
 using streamld::auth::right;
 
@@ -55,11 +57,11 @@ BOOST_AUTO_TEST_CASE(without_a_stream_any_stream_will_do) {
     BOOST_TEST((decide(&shown, right::publish, "") == decision::forbidden));
 }
 
-BOOST_AUTO_TEST_CASE(consumers_are_anybodys_until_the_grant_names_some) {
+BOOST_AUTO_TEST_CASE(a_grant_allows_only_the_consumers_that_it_lists) {
     grant shown;
     auto& part = shown.parts.emplace_back();
     part.subscribe = {"orders"};
-    BOOST_TEST(may_use_consumer(shown, right::subscribe, "orders", "billing"));
+    BOOST_TEST(!may_use_consumer(shown, right::subscribe, "orders", "billing"));
 
     part.consumers = {"bill*"};
     BOOST_TEST(may_use_consumer(shown, right::subscribe, "orders", "billing"));
@@ -67,6 +69,39 @@ BOOST_AUTO_TEST_CASE(consumers_are_anybodys_until_the_grant_names_some) {
 
     part.consumers->clear();
     BOOST_TEST(!may_use_consumer(shown, right::subscribe, "orders", "billing"));
+}
+
+BOOST_AUTO_TEST_CASE(an_admin_without_a_list_uses_the_consumers_of_its_own_streams) {
+    grant shown;
+    shown.parts.push_back({{"orders"}, {"*"}, std::nullopt, true});
+    BOOST_TEST(may_use_consumer(shown, right::subscribe, "orders", "billing"));
+    BOOST_TEST(!may_use_consumer(shown, right::subscribe, "news", "billing"));
+
+    shown.parts.front().consumers.emplace();
+    BOOST_TEST(!may_use_consumer(shown, right::subscribe, "orders", "billing"));
+}
+
+BOOST_AUTO_TEST_CASE(a_user_monitors_only_with_the_right_to_read_all_streams) {
+    grant shown;
+    auto& part = shown.parts.emplace_back();
+    part.subscribe = {"orders"};
+    BOOST_TEST(may_see_totals(shown));
+    BOOST_TEST(may_monitor_consumer(shown, "orders", "billing"));
+    BOOST_TEST(!may_monitor_consumer(shown, "news", "billing"));
+
+    shown.is_user = true;
+    BOOST_TEST(!may_see_totals(shown));
+    BOOST_TEST(!may_monitor_consumer(shown, "orders", "billing"));
+
+    part.subscribe = {"*"};
+    BOOST_TEST(may_see_totals(shown));
+    BOOST_TEST(may_monitor_consumer(shown, "orders", "billing"));
+
+    part.consumers = {"search"};
+    BOOST_TEST(!may_monitor_consumer(shown, "orders", "billing"));
+
+    part.is_public = true;
+    BOOST_TEST(!may_see_totals(shown));
 }
 
 BOOST_AUTO_TEST_CASE(admin_and_consumers_apply_only_to_the_streams_of_their_part) {

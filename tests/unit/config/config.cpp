@@ -61,6 +61,7 @@ BOOST_AUTO_TEST_CASE(every_setting_is_read) {
          "2m",
          "--public-url",
          "https://e.example/",
+         "--insecure-open",
          "--allow-origin",
          "https://a.example",
          "--allow-origin",
@@ -79,8 +80,12 @@ BOOST_AUTO_TEST_CASE(every_setting_is_read) {
 }
 
 BOOST_AUTO_TEST_CASE(names_of_hosts_are_kept_as_browsers_send_them) {
-    const config_result result =
-        read({"--public-url", "https://bücher.example/", "--allow-origin=https://käse.example"});
+    const config_result result = read(
+        {"--public-url",
+         "https://bücher.example/",
+         "--allow-origin=https://käse.example",
+         "--insecure-open"}
+    );
 
     BOOST_TEST(result.faults.empty());
     BOOST_TEST(result.value.api.public_url == "https://xn--bcher-kva.example");
@@ -115,6 +120,21 @@ BOOST_AUTO_TEST_CASE(beyond_loopback_it_wants_to_be_told_twice) {
     BOOST_TEST(read({"--listen", "0.0.0.0:80", "--insecure-open"}).faults.empty());
     BOOST_TEST(read({"--listen", "0.0.0.0:80", "--insecure-open=true"}).faults.empty());
     BOOST_TEST(read({"--listen", "0.0.0.0:80", "--insecure-open=0"}).faults.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(an_open_gateway_accepts_only_a_local_public_url) {
+    for (const char* url :
+         {"http://localhost:5173/live",
+          "https://App.localhost.",
+          "http://127.0.0.2",
+          "http://[::1]:80"})
+        BOOST_TEST(read({"--public-url", url}).faults.empty(), url);
+    for (const char* url :
+         {"https://e.example",
+          "http://localhost.example",
+          "http://127.0.0.1.example",
+          "http://10.0.0.1"})
+        BOOST_TEST(read({"--public-url", url}).faults.size() == 1U, url);
 }
 
 BOOST_AUTO_TEST_CASE(with_credentials_it_serves_beyond_loopback) {
@@ -178,6 +198,7 @@ BOOST_AUTO_TEST_CASE(what_check_prints_is_a_file_that_says_the_same) {
     const std::string printed = streamld::app::describe(read({"--listen=[::1]:81",
                                                               "--store=host=db password='a b'",
                                                               "--public-url=https://e.example",
+                                                              "--insecure-open",
                                                               "--allow-origin=https://a.example",
                                                               "--allow-origin=https://b.example",
                                                               "--heartbeat=7s",

@@ -44,7 +44,7 @@ export const demands = [
   ],
   ["9112 9.3.2", "what stands before a malformed request is served", post("a") + head("nonsense") + post("b"), thenClosed(afterOne(400))],
   ["9112 9.3", "HTTP/1.0 does not persist", old(), thenClosed(stored("hello"))],
-  ["9112 9.3", "close outweighs its keep-alive", old("Connection: keep-alive, close"), thenClosed(stored("hello"))],
+  ["9112 9.3", "close outweighs its keep-alive", head("GET /healthz HTTP/1.0", "Connection: keep-alive, close"), thenClosed(answered(200))],
   [
     "9112 6.1",
     "HTTP/1.0 gets no chunks",
