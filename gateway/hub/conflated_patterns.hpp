@@ -24,13 +24,12 @@ public:
         entries_.extract({pattern, interval});
     }
 
-    /// The longest interval of the patterns that can match a name with this prefix, or zero.
-    [[nodiscard]] std::chrono::milliseconds longest_interval(const std::string& prefix) const {
-        const std::string names = prefix + '*';
+    /// The longest interval of the patterns that match the stream, or zero.
+    [[nodiscard]] std::chrono::milliseconds longest_interval(std::string_view stream) const {
         std::chrono::milliseconds longest{0};
         const std::lock_guard lock(mutex_);
         for (const auto& [pattern, interval] : entries_)
-            if (interval > longest && any_overlaps({&pattern, 1}, names)) longest = interval;
+            if (interval > longest && covers(pattern, stream)) longest = interval;
         return longest;
     }
 

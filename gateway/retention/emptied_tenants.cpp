@@ -4,6 +4,7 @@
 #include "retention/pattern_guard.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace streamld::retention {
 
@@ -38,39 +39,56 @@ emptiness_scan::stop emptiness_scan::advance(
     return is_full ? stop::limit : stop::end;
 }
 
+std::vector<std::string> emptied_tenants::notice_templates(std::int64_t now) {
+    std::vector<std::string> added;
+    const auto known = std::exchange(noticed_at_, {});
+    const auto captures = readers_.captures().all();
+    for (const store::capture_status& capture : *captures) {
+        if (!capture.streams.is_prefix) continue;
+        const auto found = known.find(capture.streams.low);
+        if (found == known.end()) added.push_back(capture.streams.low);
+        noticed_at_[capture.streams.low] =
+            found == known.end() ? now : std::min(found->second, now);
+    }
+    return added;
+}
+
 boost::asio::awaitable<void>
 emptied_tenants::examine(std::span<surveyed_stream> streams, std::int64_t now) {
     if (tenants_.size() > remembered_tenants_max) tenants_.clear();
-    const auto captures = readers_.captures().all();
-    std::map<std::string, std::vector<findings*>> by_prefix;
+    std::map<std::string, std::vector<findings*>> due_by_prefix;
     for (surveyed_stream& stream : streams) {
-        const store::capture_status* const capture = captures->find(stream.found.info.stream);
-        const bool has_tombstone = stream.found.tombstone != store::offset_max;
-        if (capture != nullptr && capture->streams.is_prefix && has_tombstone)
-            by_prefix[capture->streams.low].push_back(&stream.found);
+        findings& found = stream.found;
+        // The prefixes of captures do not overlap, so only the preceding one can match.
+        const auto next = noticed_at_.upper_bound(found.info.stream);
+        if (found.tombstone == store::offset_max || next == noticed_at_.begin()) continue;
+        const auto& [prefix, noticed_at] = *std::prev(next);
+        if (!found.info.stream.starts_with(prefix)) continue;
+        // Readers could not receive the tombstones while no gateway was running.
+        found.tenant_check_at = noticed_at + emptied_delay_ms;
+        if (found.tenant_check_at <= now) found.tenant_check_at = next_check(found.info);
+        if (found.tenant_check_at <= now) due_by_prefix[prefix].push_back(&found);
     }
-    for (auto& [prefix, found] : by_prefix)
-        co_await examine_capture(prefix, std::move(found), now);
+    for (auto& [prefix, due] : due_by_prefix) {
+        co_await search(due, now);
+        std::erase_if(due, [](const findings* found) { return found->emptied_through == 0; });
+        if (!due.empty()) co_await guard_consumers(prefix, std::move(due), now);
+    }
 }
 
-bool emptied_tenants::is_due(findings& found, std::int64_t delay, std::int64_t now) {
-    const store::stream_bounds& bounds = found.info.bounds;
-    tenant& known = tenants_[found.info.stream];
+std::int64_t emptied_tenants::next_check(const store::stream_info& stream) {
+    const store::stream_bounds& bounds = stream.bounds;
+    tenant& known = tenants_[stream.stream];
     if (known.epoch != bounds.epoch || known.scan.after < bounds.floor())
         known = {.epoch = bounds.epoch, .scan = {.after = bounds.floor()}};
     if (std::exchange(known.head, bounds.head) != bounds.head)
-        known.check_at = std::min(known.check_at, last_event_end(found.info) + delay);
-    found.tenant_check_at = known.check_at;
-    return known.check_at <= now;
+        known.check_at = std::min(known.check_at, last_event_end(stream) + emptied_delay_ms);
+    return known.check_at;
 }
 
-boost::asio::awaitable<void> emptied_tenants::examine_capture(
-    std::string prefix, std::vector<findings*> streams, std::int64_t now
-) {
-    const std::int64_t delay =
-        emptied_delay_ms + readers_.conflated().longest_interval(prefix).count();
-    std::erase_if(streams, [&](findings* found) { return !is_due(*found, delay, now); });
-    if (streams.empty()) co_return;
+/// Reads one page of each stream.
+boost::asio::awaitable<void>
+emptied_tenants::search(const std::vector<findings*>& streams, std::int64_t now) {
     const auto page_max = std::max(first_lifetimes_page, batch_lifetimes_max / std::ssize(streams));
     std::vector<store::lifetime_request> ranges;
     for (const findings* found : streams) {
@@ -80,38 +98,40 @@ boost::asio::awaitable<void> emptied_tenants::examine_capture(
     }
     const auto pages =
         co_await store::retention_store_of(engine_).read_lifetimes(ranges, call_deadline());
+    for (std::size_t i = 0; i < streams.size(); ++i)
+        take_page(*streams[i], pages[i], std::ssize(pages[i]) == ranges[i].limit, now);
+}
 
+void emptied_tenants::take_page(
+    findings& found, std::span<const store::row_lifetime> page, bool is_full, std::int64_t now
+) {
     using stop = emptiness_scan::stop;
-    std::vector<findings*> emptied;
-    for (std::size_t i = 0; i < streams.size(); ++i) {
-        findings& found = *streams[i];
-        tenant& known = tenants_.at(found.info.stream);
-        const bool is_full = std::ssize(pages[i]) == ranges[i].limit;
-        const stop reason = known.scan.advance(pages[i], now - delay, is_full);
-        known.check_at = never;
-        if (reason != stop::limit && known.scan.empty_at > found.info.bounds.horizon) {
-            found.emptied_through = known.scan.empty_at;
-            emptied.push_back(&found);
-            // A consumer may hold the compaction back, so the check repeats at growing intervals.
-            const std::int64_t age = now - last_event_end(found.info);
-            known.check_at = now + std::clamp(age, emptied_delay_ms, held_recheck_max_ms);
-        }
-        if (reason == stop::young_event)
-            known.check_at =
-                std::clamp(last_event_end(found.info), now - delay + 1000, now) + delay;
-        if (reason == stop::limit) known.check_at = now;
-        found.tenant_check_at = known.check_at;
-        if (known.check_at == never && known.scan.events_read < first_lifetimes_page)
-            tenants_.erase(found.info.stream);
-        else if (reason != stop::limit)
-            known.scan.events_read = std::min(known.scan.events_read, first_lifetimes_page);
+    const store::stream_info& stream = found.info;
+    tenant& known = tenants_.at(stream.stream);
+    const std::int64_t delay =
+        emptied_delay_ms + readers_.conflated().longest_interval(stream.stream).count();
+    const stop reason = known.scan.advance(page, now - delay, is_full);
+    if (reason == stop::limit) {
+        found.tenant_check_at = known.check_at = now;
+        return;
     }
-    if (!emptied.empty()) co_await guard_consumers(std::move(prefix), std::move(emptied));
+    known.scan.events_read = std::min(known.scan.events_read, first_lifetimes_page);
+    known.check_at = never;
+    if (reason == stop::young_event)
+        known.check_at = std::clamp(last_event_end(stream) + delay, now + 1000, now + delay);
+    if (known.scan.empty_at > stream.bounds.horizon) {
+        found.emptied_through = known.scan.empty_at;
+        known.check_at = std::min(known.check_at, now + emptied_delay_ms); // The write can fail.
+    }
+    found.tenant_check_at = known.check_at;
+    if (known.check_at == never && known.scan.events_read < first_lifetimes_page)
+        tenants_.erase(stream.stream);
 }
 
 /// No rule has asked for this compaction, so it waits for all consumers whatever the rule says.
-boost::asio::awaitable<void>
-emptied_tenants::guard_consumers(std::string prefix, std::vector<findings*> streams) {
+boost::asio::awaitable<void> emptied_tenants::guard_consumers(
+    std::string prefix, std::vector<findings*> streams, std::int64_t now
+) {
     std::ranges::sort(streams, {}, [](const findings* found) -> const std::string& {
         return found->info.stream;
     });
@@ -128,8 +148,14 @@ emptied_tenants::guard_consumers(std::string prefix, std::vector<findings*> stre
     const auto processed =
         co_await processed_by_patterns(engine_, std::move(prefix), std::move(infos), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
-        store::offset_t& through = streams[i]->emptied_through;
-        through = std::min({through, states[i].handled_through, processed[i]});
+        findings& found = *streams[i];
+        const store::offset_t allowed = std::min(states[i].handled_through, processed[i]);
+        if (allowed >= found.emptied_through) continue;
+        found.emptied_through = allowed;
+        // Nothing reports a consumer's progress, so the check repeats at growing intervals.
+        const std::int64_t age = now - last_event_end(found.info);
+        found.tenant_check_at = now + std::clamp(age, emptied_delay_ms, held_recheck_max_ms);
+        tenants_.at(found.info.stream).check_at = found.tenant_check_at;
     }
 }
 

@@ -33,6 +33,10 @@ public:
     emptied_tenants(store::engine& engine, fanout& readers) noexcept
         : engine_(engine), readers_(readers) {}
 
+    /// Returns the prefixes of the templates that are new since the last call. examine() has
+    /// ignored their streams so far, so the caller must pass them again.
+    [[nodiscard]] std::vector<std::string> notice_templates(std::int64_t now);
+
     /// Sets `emptied_through` and `tenant_check_at` in the findings of the tenants' streams.
     boost::asio::awaitable<void> examine(std::span<surveyed_stream> streams, std::int64_t now);
 
@@ -46,14 +50,17 @@ private:
         emptiness_scan scan;
     };
 
+    [[nodiscard]] std::int64_t next_check(const store::stream_info& stream);
+    boost::asio::awaitable<void> search(const std::vector<findings*>& streams, std::int64_t now);
+    void take_page(
+        findings& found, std::span<const store::row_lifetime> page, bool is_full, std::int64_t now
+    );
     boost::asio::awaitable<void>
-    examine_capture(std::string prefix, std::vector<findings*> streams, std::int64_t now);
-    [[nodiscard]] bool is_due(findings& found, std::int64_t delay, std::int64_t now);
-    boost::asio::awaitable<void>
-    guard_consumers(std::string prefix, std::vector<findings*> streams);
+    guard_consumers(std::string prefix, std::vector<findings*> streams, std::int64_t now);
 
     store::engine& engine_;
     fanout& readers_;
+    std::map<std::string, std::int64_t> noticed_at_; // By the prefix of a template.
     std::map<std::string, tenant> tenants_;
 };
 

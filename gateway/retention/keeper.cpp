@@ -132,6 +132,8 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
         tenants_.clear();
     }
     lookout_.schedule_changes(is_leader);
+    for (const auto& prefix : tenants_.notice_templates(now_))
+        if (is_leader) lookout_.look_at({prefix, true});
     for (agenda* const polled : {&guarded_, &retries_})
         for (const auto& stream : polled->take_due(never - 1, polled_streams_max))
             due_.add(stream, now_);

@@ -60,6 +60,9 @@ public:
     /// Searches one more page of all streams, because no notification reports an empty stream.
     boost::asio::awaitable<void> find_empty_streams();
 
+    /// Makes a stream due, or schedules a scan of a prefix.
+    void look_at(const store::retention_scope& scope);
+
 private:
     struct scan {
         std::string prefix;
@@ -69,7 +72,6 @@ private:
     boost::asio::awaitable<void> refresh_some_own_rules();
     boost::asio::awaitable<std::vector<store::stream_info>> advance(scan& list, std::size_t limit);
     void take(source from, const scope_range& range, std::span<const store::retention_rule> rules);
-    void look_at(const store::retention_scope& scope);
     void schedule_if_ending(const std::string& stream);
     void cancel_scans() noexcept;
 

@@ -184,4 +184,37 @@ BOOST_DATA_TEST_CASE(the_watcher_names_every_stream_of_a_large_transaction, engi
     BOOST_TEST(store.observer.hints() >= 4200U);
 }
 
+BOOST_DATA_TEST_CASE(a_lifetime_ends_at_the_next_event_of_its_key, engines(), tried) {
+    contract_store opened(tried);
+    store_fixture& store = opened.fixture;
+    auto tombstone = streamld::tests::one_event("a", "null");
+    tombstone.events[0].key = "x";
+    tombstone.content_type = streamld::store::tombstone_content_type;
+    for (const char* key : {"x", "xy", "x"})
+        store.publish_key("a", key, "1");
+    store.publish("a", "1");
+    store.append(tombstone);
+    store.publish_many("b", 5);
+    store.publish_key("b", "xy", "1");
+    store.trim({.stream = "a", .through = 2, .keep_latest = true});
+    const std::vector<streamld::store::lifetime_request> ranges{
+        {"a", 0, 10}, {"missing", 0, 10}, {"a", 2, 2}, {"a", 5, 10}};
+
+    const auto lists =
+        store.loop.await(retention_store_of(store.engine()).read_lifetimes(ranges, in_time()));
+
+    std::string found;
+    for (const auto& list : lists) {
+        for (const auto& event : list) {
+            const bool is_current = event.replaced_by == streamld::store::offset_max;
+            found += std::to_string(event.offset) + ">" +
+                     (is_current ? "none" : std::to_string(event.replaced_by)) + " ";
+        }
+        found += "| ";
+    }
+    BOOST_TEST(found == "1>3 2>none 3>5 4>0 5>0 | | 3>5 4>0 | | ");
+    const auto page = store.read({.stream = "a", .after = 2});
+    BOOST_TEST(lists.at(2).at(0).created_at == page.events.at(0).created_at_ms);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
