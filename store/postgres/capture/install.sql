@@ -236,6 +236,7 @@ DECLARE
     locked_id bigint := 0;
     previous record;
     is_new boolean;
+    keeps_row_trigger boolean;
     is_per_row boolean;
 BEGIN
     PERFORM streamld.capture_lock(target);
@@ -275,14 +276,18 @@ BEGIN
         REFRESH MATERIALIZED VIEW streamld.capture_origin;
     END IF;
 
+    -- A row trigger that an operator has enabled with ALWAYS may serve an extension that replicates rows. The comment on
+    -- the function marks the other triggers, whose level follows the table.
+    keeps_row_trigger := EXISTS (
+        SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND tgname = p_name AND tgenabled = 'A' AND obj_description(tgfoid, 'pg_proc') IS NULL);
     -- Statement triggers miss writes through another table of a hierarchy and those of logical replication, and they
-    -- must be able to read the table. An existing row trigger may serve an extension that replicates rows.
-    is_per_row := streamld.capture_is_subscribed(ARRAY[p_table::oid])
-        OR EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND tgname = p_name AND tgenabled = 'A')
+    -- must be able to read the table.
+    is_per_row := keeps_row_trigger OR streamld.capture_is_subscribed(ARRAY[p_table::oid])
         OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
         OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
     PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, p_spec, is_per_row));
     PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, true);
+    EXECUTE format('COMMENT ON FUNCTION streamld.%I IS %L', p_name, CASE WHEN NOT keeps_row_trigger THEN 'streamld chooses the level of the triggers.' END);
 
     DELETE FROM streamld.capture_record WHERE streamld.capture_supersedes(target, p_spec.is_template, stream);
     INSERT INTO streamld.capture_record (stream, table_name, selection, key_columns, columns, hidden_columns, fingerprint, floor)

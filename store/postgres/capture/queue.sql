@@ -22,14 +22,13 @@ RETURNS numeric
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    wal_position pg_lsn := pg_current_wal_insert_lsn();
     shift numeric;
 BEGIN
     IF current_setting('wal_level') = 'minimal' THEN
-        wal_position := pg_logical_emit_message(true, 'streamld', '');
+        PERFORM pg_logical_emit_message(true, 'streamld', '');
     END IF;
     SELECT o.shift INTO shift FROM streamld.capture_origin AS o;
-    RETURN (wal_position - '0/0'::pg_lsn) + shift + pg_backend_pid() * 1e-10;
+    RETURN (pg_current_wal_insert_lsn() - '0/0'::pg_lsn) + shift + pg_backend_pid() * 1e-10;
 END
 $$;
 

@@ -32,14 +32,14 @@ capture_queries capture_queries_for(capture_generation generation) noexcept {
         FROM streamld.capture
         LEFT JOIN streamld.capture_problems USING (stream)
         ORDER BY stream, problem)";
-    // The triggers of 0.4.0 do not fire if session_replication_role is replica.
+    // A trigger function of 0.4.0 is outdated, because it does not expect the replica role.
     constexpr const char* status = R"(
         SELECT stream, table_name, columns::text,
             greatest(is_outdated, (
-                SELECT 1
+                SELECT max(1)
                 FROM streamld.capture AS c
-                JOIN pg_trigger ON tgname = (c.name || '_truncate')::name AND tgenabled = 'O'
-                WHERE c.stream = s.stream AND tgrelid = streamld.capture_named_table(s.table_name)))::text,
+                JOIN pg_proc ON proname = c.name::name AND strpos(prosrc, 'session_replication_role') = 0
+                WHERE c.stream = s.stream AND pronamespace = 'streamld'::regnamespace))::text,
             version, problem, changes::text, last_key,
             (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection
         FROM streamld.capture_status AS s

@@ -190,17 +190,18 @@ SELECT format($body$
                 is_current := false; -- The key has a new type with another operator.
             END;
         END IF;
-        IF NOT is_current THEN
+        IF %4$s
+        ELSE
             EXECUTE streamld.capture_enqueue_sql('$1', streamld.capture_changes_sql(TG_RELID, spec, TG_OP, rereads))
-            USING next_serial;%4$s
+            USING next_serial;
         END IF;
         IF FOUND OR NOT is_current THEN
             marker := set_config(%1$L, marker, true);
         END IF;
     END;$body$,
     'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, 'n', p_spec),
-    string_agg(format(E'\n        ELSIF TG_OP = %L AND rereads = %L THEN%s;', operation, rereads, streamld.capture_enqueue_sql(
-        'next_serial', streamld.capture_changes_sql(p_table, p_spec, operation, rereads))), ''))
+    string_agg(format('TG_OP = %L AND rereads = %L AND is_current THEN%s;', operation, rereads, streamld.capture_enqueue_sql(
+        'next_serial', streamld.capture_changes_sql(p_table, p_spec, operation, rereads))), E'\n        ELSIF ' ORDER BY rereads, operation DESC))
 FROM unnest('{UPDATE,INSERT,DELETE}'::text[]) AS operation, unnest('{f,t}'::boolean[]) AS rereads
 $$;
 
@@ -223,10 +224,10 @@ SELECT format($body$
         -- settings record whether this statement has added or removed rows, so that most changes need no check.
         IF has_new AND current_setting('streamld.capture_removed', true) = this_statement THEN
             is_reread := streamld.capture_is_superseded(TG_RELID, NEW.ctid);
-        END IF;
-        IF is_reread THEN
-            has_new := EXISTS (SELECT FROM streamld.capture_find_written(TG_RELID, NEW, spec));
-            NEW := coalesce((SELECT streamld.capture_find_written(TG_RELID, NEW, spec)), NEW);
+            IF is_reread THEN
+                has_new := EXISTS (SELECT FROM streamld.capture_find_written(TG_RELID, NEW, spec));
+                NEW := coalesce((SELECT streamld.capture_find_written(TG_RELID, NEW, spec)), NEW);
+            END IF;
         END IF;
         BEGIN
             IF is_current THEN
@@ -286,16 +287,16 @@ DECLARE
     spec record; -- Declaring its type would need access to the schema.
     next_serial numeric;
     is_current boolean;
-    this_statement text := statement_timestamp();
+    this_statement text := statement_timestamp()::text;
 BEGIN
     -- The application's write must succeed even if a restore or REVOKE has made the queue inaccessible.
     BEGIN
-        IF NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
-            RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
-        END IF;
-        -- A logical replication worker has no query. If it copies the store too, the events arrive with the rows.
-        IF current_setting('session_replication_role') = 'replica' THEN
-            IF (SELECT current_query() IS NULL FROM pg_subscription_rel WHERE srrelid = 'streamld.event'::regclass LIMIT 1) THEN
+        -- An ordinary write evaluates only this first condition.
+        IF current_setting('session_replication_role') = 'replica' OR NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
+            IF NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
+                RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
+            -- A logical replication worker has no query. If it copies the store too, the events arrive with the rows.
+            ELSIF (SELECT current_query() IS NULL FROM pg_subscription_rel WHERE srrelid = 'streamld.event'::regclass LIMIT 1) THEN
                 RETURN NULL;
             END IF;
         END IF;
