@@ -3,7 +3,7 @@
 // load: light
 //
 // A tenant's stream is compacted ten seconds after it had no rows, so that the next owner of the ID cannot read them.
-// The delay depends on the times of events, which the test clock does not control, so all cases wait concurrently.
+// The delay depends on the times of events, which the test clock cannot advance, so all cases wait concurrently.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -14,6 +14,7 @@ import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { startMirror } from "../../support/mirrors.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { afterRound, saveOffset, setRule } from "../../support/retention.mjs";
+import { startWithClock } from "../../support/test_clock.mjs";
 import { openReader, readResponse } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -164,13 +165,14 @@ describe("a tenant's stream", { concurrency: true }, () => {
     const { sql } = await notes(own, "idle");
     await own.stop();
     await sql("DELETE FROM idle; INSERT INTO idle VALUES (1, 'a', 'new')");
-    if (!usesPostgres) await sql("UPDATE streamld_event SET created_at = created_at - 60");
 
-    await own.start();
+    const later = await startWithClock(t, { store: own.store, date: Date.now() + 60_000 });
 
-    await afterRound(own);
-    assert.match(await history(own, "idle.a"), /diary/);
-    await hides(own, "idle.a", "diary");
+    await shows(later, "idle.a", "new");
+    await afterRound(later);
+    assert.match(await history(later, "idle.a"), /diary/);
+    await hides(later, "idle.a", "diary");
+    await later.stop();
   });
 
   test("of a busy inbox causes no gap, and loses its history at every gateway", async (t) => {
