@@ -51,18 +51,31 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
     return compare().moved > 0; // Another column has taken the former name.
 }
 
+/// Whether the streams may have published rows that fail the plan's conditions. A condition whose
+/// column was renamed is not new.
+bool adds_condition(capture_database& db, const capture_plan& plan) {
+    if (!plan.sets_conditions || plan.conditions.empty()) return false;
+    bool is_remembered = false;
+    for (const capture_record& record : db.records()) {
+        if (!plan.streams().contains(record.stream)) continue;
+        is_remembered = true;
+        capture_conditions earlier;
+        for (const auto& [column, value] : record.conditions) {
+            const auto renamed = record.present_names.find(column);
+            earlier[renamed == record.present_names.end() ? column : renamed->second] = value;
+        }
+        if (!std::ranges::includes(earlier, plan.conditions)) return true;
+    }
+    const target_stream target = db.inspect_stream(plan.streams());
+    return !is_remembered && target.has_events && !target.was_filtered;
+}
+
 /// Describes what the plan hides and earlier events can contain, or returns an empty string.
 std::string find_withdrawn_data(capture_database& db, const capture_plan& plan) {
-    const target_stream target = db.inspect_stream(plan.streams());
-    bool adds_condition =
-        plan.is_new && target.has_events && !target.was_filtered && !plan.conditions.empty();
-    for (const capture_record& record : db.records())
-        if (record.stream == plan.stream)
-            adds_condition = !std::ranges::includes(record.conditions, plan.conditions);
     if (plan.sets_columns)
         if (const auto columns = withdrawn_columns(db, plan); !columns.empty())
             return (columns.size() == 1 ? "the column " : "the columns ") + selection_of(columns);
-    return adds_condition ? "rows that fail the new conditions" : "";
+    return adds_condition(db, plan) ? "rows that fail the new conditions" : "";
 }
 
 /// Runs the operation that `call` returns for each stream, then `finish`, and closes the engine.

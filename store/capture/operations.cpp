@@ -1,6 +1,5 @@
 #include "store/capture/operations.hpp"
 
-#include "store/capture/columns.hpp"
 #include "store/capture/history.hpp"
 #include "store/capture/load_lease.hpp"
 #include "store/capture/planner.hpp"

@@ -92,7 +92,8 @@ std::string meta_statements(const capture_plan& plan) {
                "'\nFROM streamld.capture_record, pg_attribute\nWHERE stream = " +
                text_literal(plan.stream) + " AND attrelid = " + text_literal(plan.table.name) +
                "::regclass AND attname = ANY (columns) AND attname <> ALL (" +
-               array_literal(plan.columns) + ")\nON CONFLICT DO NOTHING;\n";
+               array_literal(plan.columns) + " || " + array_literal(plan.address_columns()) +
+               ")\nON CONFLICT DO NOTHING;\n";
     const std::string dropping = text_literal("capture_dropping:" + plan.stream);
     if (plan.history != history_step::none)
         sql += "DELETE FROM streamld.meta WHERE key = " + dropping + ";\n";

@@ -60,13 +60,15 @@ FROM streamld_capture_source
 WHERE stream = {stream};
 
 --- name: hidden_columns
---- Records when each column was hidden; see streamld_capture_protect_columns.
+--- Records when each column was hidden, unless the key or the stream's name still shows it; see streamld_capture_protect_columns.
 DELETE FROM streamld_meta WHERE key IN (SELECT {hidden_prefix} || value FROM json_each({columns}));
 INSERT OR IGNORE INTO streamld_meta (key, value)
 SELECT {hidden_prefix} || name, '{chosen_at}'
 FROM pragma_table_xinfo({table_name})
 WHERE {sets_columns} AND name IN (
-    SELECT value FROM streamld_capture_record, json_each(columns) WHERE stream = {stream} EXCEPT SELECT value FROM json_each({columns}));
+    SELECT value FROM streamld_capture_record, json_each(columns) WHERE stream = {stream}
+    EXCEPT SELECT value FROM json_each({columns})
+    EXCEPT SELECT value FROM json_each({key_names}));
 
 --- name: begin_drop
 REPLACE INTO streamld_meta (key, value) VALUES ('capture_dropping:' || {stream}, '1');
