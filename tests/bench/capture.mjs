@@ -81,7 +81,7 @@ async function measureWrites(table) {
 async function measureRepair() {
   const [db] = sessions;
   await db.run(`CREATE TABLE rebuilt (${columns}); ${insertRows("rebuilt", 100_000)}`);
-  await capture("rebuilt");
+  await capture("rebuilt", "--columns", "*");
   const isStale = async () => (await streamInfo(gateway, "rebuilt")).stale;
   await until(async () => !(await isStale()), "the end of the first load");
   await db.run(
@@ -108,12 +108,12 @@ try {
   while (sessions.length < (usesPostgres ? 8 : 1)) sessions.push(await connect());
   const [db] = sessions;
   for (const table of ["plain", "captured", "loaded"]) await db.run(`CREATE TABLE ${table} (${columns})`);
-  await capture("captured");
+  await capture("captured", "--columns", "*");
   console.log(`Rows per second on ${gateway.engine}:`);
   console.table({ plain: await measureWrites("plain"), captured: await measureWrites("captured") });
 
   await db.run(insertRows("loaded"));
-  console.log(`Initial load: ${await rowsPerSecond(() => capture("loaded"))} rows per second`);
+  console.log(`Initial load: ${await rowsPerSecond(() => capture("loaded", "--columns", "*"))} rows per second`);
   await withSse(gateway, at("loaded", "/events"), {}, async (reader) => {
     const delays = [];
     while (delays.length < 51)

@@ -57,11 +57,11 @@ export async function measureTriggerCosts() {
       INSERT INTO orders SELECT id, 'customer ' || id, 'open', id, '${"x".repeat(30)}' FROM n`);
     const measure = usesPostgres ? postgresCosts : sqliteCosts;
     const plain = await measure(gateway);
-    for (const table of tables) await capture(table);
+    for (const table of tables) await capture(table, "--columns", "*");
     const captured = await measure(gateway);
     for (const table of tables) {
       await capture(table, "--remove");
-      await capture(table, "--stream", `${table}.{status}`);
+      await capture(table, "--stream", `${table}.{status}`, "--columns", "*");
     }
     return { plain, captured, "with a template": await measure(gateway) };
   } finally {

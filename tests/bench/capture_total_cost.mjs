@@ -35,7 +35,7 @@ async function report(server, gateway, { client }) {
   const measure = async () => ({ idle: await measureLoad(server, () => {}), busy: await measureLoad(server, update) });
 
   const plain = await measure();
-  await captureTools(gateway).capture("orders");
+  await captureTools(gateway).capture("orders", "--columns", "*");
   const captured = await withSse(gateway, at("orders", "/events"), {}, measure);
 
   // Only the idle work without a capture is subtracted, so the relay's polls count as a cost of the writes.

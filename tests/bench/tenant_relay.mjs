@@ -41,7 +41,7 @@ async function receiveLags(reader) {
 try {
   await sql(`CREATE TABLE orders (id int PRIMARY KEY, tenant int, due float8, note text);
     INSERT INTO orders SELECT n, n % ${tenants}, 0, repeat('x', 50) FROM generate_series(0, ${writers * tenants - 1}) AS n; ANALYZE orders`);
-  await capture("orders", "--stream", "orders.{tenant}");
+  await capture("orders", "--stream", "orders.{tenant}", "--columns", "*");
   const [lags] = await withSse(gateway, "/events?match=orders.*", { keepText: false }, (reader) => {
     const start = performance.now() + 1500;
     const writing = Array.from({ length: writers }, (_, writer) => withSql(gateway.store, (session) => write(session, writer, start)));

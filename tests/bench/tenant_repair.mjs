@@ -29,7 +29,7 @@ try {
   await withSql(gateway.store, async (session) => {
     await session.run(`CREATE TABLE orders (id int PRIMARY KEY, tenant text, total int, note text);
       INSERT INTO orders VALUES (0, 'small', 0, '')`);
-    await captureTools(gateway).capture("orders", "--stream", "orders.{tenant}");
+    await captureTools(gateway).capture("orders", "--stream", "orders.{tenant}", "--columns", "*");
     await session.client.query(`INSERT INTO orders SELECT n, 'large' || n % 10, 0, md5(n::text) FROM generate_series(1, ${rows}) AS n`);
     await until(() => session.value("SELECT NOT EXISTS (TABLE streamld.capture_queue)"), "the first rows", 900);
     await session.client.query(`ALTER TABLE orders DISABLE TRIGGER USER; UPDATE orders SET total = 1 WHERE id > 0;

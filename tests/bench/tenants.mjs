@@ -24,7 +24,7 @@ async function prepare(gateway, count) {
     WITH RECURSIVE n (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n WHERE id < ${count + tenantRows - 1})
     INSERT INTO orders SELECT id, CASE WHEN id > ${count} THEN 7 ELSE id END, 'tea' FROM n`);
   const started = performance.now();
-  await capture("orders", "--stream", "orders.{tenant}");
+  await capture("orders", "--stream", "orders.{tenant}", "--columns", "*");
   console.log(`Capturing ${count} tenants took ${((performance.now() - started) / 1000).toFixed(1)} s`);
   writeFileSync(`${gateway.dir}/tokens`, tokenLines({ tenant: { subscribe: ["orders.7"] } }));
   await gateway.start("--tokens", `${gateway.dir}/tokens`);

@@ -40,7 +40,7 @@ describe("the rows view", () => {
     const gateway = await startGateway(t);
     const { sql, capture } = captureTools(gateway);
     await sql("CREATE TABLE teas (id INTEGER PRIMARY KEY, shop TEXT, name TEXT); INSERT INTO teas VALUES (1, 'a', 'oolong')");
-    await capture("teas", "--stream", "teas.{shop}");
+    await capture("teas", "--stream", "teas.{shop}", "--columns", "*");
     await until(async () => (await call(gateway, "GET", at("teas.a"))).json.capture, "the gateway knows the capture");
     await call(gateway, "DELETE", at("teas.a", "/events?through=1&keep-latest=true"));
     const page = await open(t, linkTo(gateway, "teas.a"), phone);

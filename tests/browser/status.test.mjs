@@ -26,7 +26,7 @@ describe("the status in the dashboard", () => {
     const { sql, capture } = captureTools(gateway);
     const install = async () => {
       await sql("CREATE TABLE orders (id INTEGER PRIMARY KEY); INSERT INTO orders VALUES (1)");
-      await capture("orders", "--stream", "<img src=x>");
+      await capture("orders", "--stream", "<img src=x>", "--columns", "*");
     };
     await install();
     await sql("DROP TABLE orders");

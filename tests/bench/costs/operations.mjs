@@ -53,7 +53,7 @@ export async function addEvents(gateway) {
 async function captureOrders(gateway) {
   const { sql, capture } = captureTools(gateway);
   await sql("CREATE TABLE orders (id integer PRIMARY KEY, total integer); INSERT INTO orders VALUES (1, 0)");
-  await capture("orders");
+  await capture("orders", "--columns", "*");
 }
 
 let streams = 0;

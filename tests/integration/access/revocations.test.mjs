@@ -185,7 +185,7 @@ test("a captured table blocks its users, also after compaction and a restart", a
   await sql(`CREATE TABLE blocked (id integer PRIMARY KEY);
     WITH RECURSIVE ids (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids WHERE id < 600) INSERT INTO blocked SELECT id FROM ids`);
 
-  await capture("blocked", "--stream", "revocations");
+  await capture("blocked", "--stream", "revocations", "--columns", "*");
   await rejects(gateway, asUser(7));
   await sql("DELETE FROM blocked WHERE id = 7");
   await accepts(gateway, asUser(7));

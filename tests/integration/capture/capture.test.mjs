@@ -25,7 +25,7 @@ describe("capture", () => {
 
   test("a subscriber gets the existing rows, and then each committed change", async () => {
     await create("orders");
-    assert.match((await capture("orders")).stdout, /stream orders \(1 row\)\nKey: +id\nSubscribers see: id, a, b\n/);
+    assert.match((await capture("orders", "--columns", "*")).stdout, /stream orders \(1 row\)\nKey: +id\nSubscribers see: id, a, b\n/);
     assert.equal(await sql(`SELECT age FROM ${prefix}retention WHERE stream = 'orders' AND keep_latest`), "86400");
 
     await withSse(gateway, at("orders", "/events?from=latest"), {}, async (reader) => {
@@ -52,7 +52,7 @@ describe("capture", () => {
       `INSERT INTO ${table} VALUES (${n}, 'a"b', ${quoted(text)}, ${bytes}, -9223372036854775808, 0.30000000000000004, ${infinity}, NULL)`;
     await sql(`CREATE TABLE ${table} (n bigint, "order" text, ${table} text, bytes ${type}, low bigint, f float, i float, absent text, PRIMARY KEY ("order", n));
       ${insert("9007199254740991")}`);
-    await capture(name);
+    await capture(name, "--columns", "*");
     await sql(insert("9007199254740992"));
 
     const row = { order: 'a"b', [name]: text, bytes: "00ff", low: "-9223372036854775808", f: 0.1 + 0.2, i: "-Infinity", absent: null };
@@ -74,13 +74,13 @@ describe("capture", () => {
       [{ id: 1, a: "a" }],
     );
     assert.equal(await sql(`SELECT age FROM ${prefix}retention WHERE stream = 'people'`), "600");
-    await capture("users", "--stream", "People");
+    await capture("users", "--stream", "People", "--columns", "*");
     assert.match((await attempt("users", "--remove")).stderr, /choose one with --stream/);
   });
 
   test("printed SQL installs and removes a capture, and a later run repairs the stream", async () => {
     await create("printed");
-    const [up, down] = [await capture("printed", "--print"), await capture("printed", "--print", "--remove")];
+    const [up, down] = [await capture("printed", "--print", "--columns", "*"), await capture("printed", "--print", "--remove")];
     assert.equal((await call(gateway, "GET", at("printed"))).status, 404);
 
     await sql(
@@ -108,20 +108,20 @@ describe("capture", () => {
   test("printed SQL names a column exactly, and the script that removes a capture is short", async () => {
     const column = "שם\u200f";
     await sql(`CREATE TABLE marked (id integer PRIMARY KEY, "${column}" text); INSERT INTO marked VALUES (1, 'x')`);
-    await sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${(await capture("marked", "--print")).stdout} COMMIT`);
+    await sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${(await capture("marked", "--print", "--columns", "*")).stdout} COMMIT`);
     assert.deepEqual(await liveTable("marked"), { 1: { id: 1, [column]: "x" } });
     assert.ok((await capture("marked", "--print", "--remove")).stdout.split("\n").length < 100);
   });
 
   test("printed SQL refuses a store in another format", async () => {
     await create("future");
-    const { stdout } = await capture("future", "--print");
+    const { stdout } = await capture("future", "--print", "--columns", "*");
     await assert.rejects(sql(`BEGIN; UPDATE ${prefix}meta SET value = '3' WHERE key = 'schema_version'; ${stdout}`), /requires a store in format 2/);
   });
 
   test("a row that cannot be published is removed and reported, and the write succeeds", async () => {
     await sql("CREATE TABLE big (id text PRIMARY KEY, a text); INSERT INTO big VALUES ('k', 'small'), ('', 'no key')");
-    assert.match((await capture("big")).stderr, /1 change was not published because a primary key/);
+    assert.match((await capture("big", "--columns", "*")).stderr, /1 change was not published because a primary key/);
     await sql(`UPDATE big SET a = ${usesPostgres ? "repeat('x', 16777210)" : "hex(zeroblob(8388700))"} WHERE id = 'k';
       INSERT INTO big VALUES ('${"k".repeat(513)}', ''), ('a\tb', ''), ('\u0085', ''), ('é', '')`);
 
@@ -135,7 +135,7 @@ describe("capture", () => {
 
   test("a closed or deleted stream is reported, and the write succeeds", async () => {
     await create("ended");
-    await capture("ended");
+    await capture("ended", "--columns", "*");
     await sql(`${usesPostgres ? "SELECT streamld.close" : "INSERT INTO streamld_close VALUES "}('ended'); UPDATE ended SET a = 'late'`);
     await logged(/'ended'.*1 change was not published because the stream is closed/);
     assert.match((await attempt("ended")).stderr, /is closed; delete it/);
@@ -148,12 +148,13 @@ describe("capture", () => {
     assert.equal(tableFrom((await call(gateway, "GET", at("ended", "/events?from=latest"))).json.events)[1].a, "late");
   });
 
-  test("after ALTER TABLE, changes are published, but a new column only after another run", async () => {
+  test("after ALTER TABLE, changes are published, but a new column only if --columns names it", async () => {
     await create("altered");
-    await capture("altered");
+    await capture("altered", "--columns", "*");
     await sql("ALTER TABLE altered ADD c text; ALTER TABLE altered RENAME TO renamed; UPDATE renamed SET a = 'x', c = 'c'");
     assert.deepEqual(await liveTable("altered"), { 1: { ...first, a: "x" } });
     await logged(/'altered'.*definition has changed/);
+    assert.match((await capture("renamed")).stdout, /Subscribers see: id, a, b\nNot published: +c\n/);
 
     assert.match((await capture("renamed", "--columns", "a,c")).stdout, /Subscribers see: a, c, id \(in the event's key\)\n/);
     await sql("ALTER TABLE renamed DROP b; ALTER TABLE renamed RENAME id TO n; UPDATE renamed SET n = 2");
@@ -171,7 +172,7 @@ describe("capture", () => {
       ["archived", "archived_old"],
     ]) {
       await create(table);
-      await capture(table);
+      await capture(table, "--columns", "*");
       await sql(`ALTER TABLE ${table} RENAME TO ${table}_old; CREATE TABLE ${table} (id integer PRIMARY KEY); INSERT INTO ${table} VALUES (2)`);
       assert.match(await problems(table), /table-replaced/);
       await capture(followed);
@@ -183,7 +184,7 @@ describe("capture", () => {
 
   test("the stream has the final row if an earlier trigger changes it again", async () => {
     await create("nested");
-    await capture("nested");
+    await capture("nested", "--columns", "*");
     const trigger = (event, condition, body) =>
       usesPostgres
         ? `CREATE FUNCTION on_${event}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${body}; RETURN NULL; END $$;
@@ -199,7 +200,7 @@ describe("capture", () => {
 
   test(`the live table equals the table after random statements (seed ${seed})`, async () => {
     await sql(`CREATE TABLE mixed (id integer PRIMARY KEY, u integer ${usesPostgres ? "" : "UNIQUE"}, v integer)`);
-    await capture("mixed");
+    await capture("mixed", "--columns", "*");
     const random = generator();
     const n = () => random.between(1, 25);
     const rows = () => `(${n()}, ${n()}, ${n()}), (${n() + 25}, ${n()}, NULL)`;
@@ -237,7 +238,7 @@ describe("capture", () => {
       [["seen"], /not an ordinary/],
       [[`${prefix}event`], /not an ordinary/],
       [["taken"], /already has events/],
-      [["taken", "--stream", "taken"], /may have hidden columns.*--columns/],
+      [["taken", "--stream", "taken"], /a new capture needs --columns/],
       [["taken", "--columns", "id,c"], /no column named 'c'.*id, a, b/],
       [["taken", "--stream", "orders"], /already captures the table .*orders/],
       [["taken", "--stream", ".."], /stream name/],

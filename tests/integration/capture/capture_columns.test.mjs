@@ -54,14 +54,14 @@ describe("without --columns, the command", () => {
       const { code, stderr } = await attempt(table);
       assert.equal(code, 1);
       assert.match(stderr, reason);
-      await capture(table, "--columns", "id", ...(table === "rekeyed" ? ["--print"] : []));
+      await capture(table, "--columns", "id", ...(table === "rekeyed" ? ["--print", "--keep-history"] : []));
     });
   }
 
   test("refuses a table that was renamed and then rebuilt, until --stream names its stream", async () => {
     await captured("former");
     await sql(`ALTER TABLE former RENAME TO latter; ${rebuild("latter", columns)}`);
-    assert.match((await attempt("latter")).stderr, /may be the former table .*former.*--columns/);
+    assert.match((await attempt("latter")).stderr, /a new capture needs --columns/);
     assert.match((await capture("latter", "--stream", "db.former")).stdout, /Subscribers see: id, shown\n/);
   });
 
@@ -76,7 +76,7 @@ describe("without --columns, the command", () => {
   test("refuses a rebuild that moves one row among thousands to another tenant, but not a move before it", async () => {
     const rows = "WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 3000) SELECT n, 'a', '' FROM s";
     await sql(`CREATE TABLE owned (${columns}); INSERT INTO owned ${rows}`);
-    await capture("owned", "--stream", "owned.{shown}");
+    await capture("owned", "--stream", "owned.{shown}", "--columns", "*");
     await sql(`UPDATE owned SET shown = 'b' WHERE id = 1; ${rebuild("owned", columns)}`);
     await capture("owned");
 
@@ -97,6 +97,7 @@ describe("without --columns, the command", () => {
 
   test("prints a script that neither widens a later selection nor takes over another table's stream", async () => {
     await sql(`CREATE TABLE scripted (${columns}); INSERT INTO scripted VALUES (1, 'a', 'secret')`);
+    await capture("scripted", "--columns", "id,shown");
     const script = `BEGIN; ${(await capture("scripted", "--print")).stdout} COMMIT`;
     await capture("scripted", "--columns", "id");
     await assert.rejects(sql(script), /again with --columns/);

@@ -67,7 +67,7 @@ describe("conditions", () => {
   if (usesPostgres)
     test("a row trigger keeps a condition on a text after its column is renamed", async () => {
       await sql(`${create("dynamic")}; CREATE TABLE dynamic_child () INHERITS (dynamic)`);
-      await capture("dynamic", "--where", "title=one");
+      await capture("dynamic", "--where", "title=one", "--columns", "*");
       await sql("ALTER TABLE dynamic RENAME title TO name; INSERT INTO dynamic (id, name) VALUES (5, 'one'), (6, 'secret')");
       assert.equal(await history("dynamic"), "1 5");
     });
@@ -95,7 +95,7 @@ describe("conditions", () => {
   test("a value matches numbers by value and texts byte for byte, and stays text", async () => {
     const text = `it's {a} $$ %s \\ é=`;
     await sql(`CREATE TABLE typed (id integer PRIMARY KEY, price numeric, flag smallint, "a b" text)`);
-    await capture("typed", "--where", "PRICE = 1.5", "--where", "flag=TRUE", "--where", `a b=${text}`);
+    await capture("typed", "--columns", "*", "--where", "PRICE = 1.5", "--where", "flag=TRUE", "--where", `a b=${text}`);
     const literal = `'${text.replace("'", "''")}'`;
     await sql(`INSERT INTO typed VALUES (1, 1.50, 1, ${literal}), (2, 15, 1, ${literal}), (3, 1.5, 0, ${literal}), (4, 1.5, 1, upper(${literal}))`);
     await capture("typed");
@@ -114,7 +114,7 @@ describe("conditions", () => {
     };
     for (const [cause, conditions] of Object.entries(refusals))
       for (const condition of conditions)
-        assert.match((await attempt("invalid", "--where", "id=1", "--where", condition)).stderr, new RegExp(cause), condition);
+        assert.match((await attempt("invalid", "--columns", "*", "--where", "id=1", "--where", condition)).stderr, new RegExp(cause), condition);
     assert.equal((await call(gateway, "GET", at("invalid"))).status, 404);
   });
 
@@ -125,7 +125,7 @@ describe("conditions", () => {
     await sql(rebuild("kept", columns));
     assert.match((await capture("kept")).stdout, /\(2 rows\)/);
     await sql(`ALTER TABLE kept RENAME TO other; ${rebuild("other", columns)}`);
-    assert.match((await attempt("other", "--columns", "id")).stderr, /earlier capture 'kept'.*--where/);
+    assert.match((await attempt("other", "--columns", "id")).stderr, /the capture 'kept'.*--where/);
     assert.match((await capture("other", "--stream", "kept")).stdout, /\(2 rows\)/);
     assert.match((await capture("other", "--columns", "id", "--where", "*")).stdout, /\(4 rows\)/);
   });
@@ -142,9 +142,9 @@ describe("conditions", () => {
   test("a script without --where carries them, and cannot widen later ones", async () => {
     await sql(`${create("scripted")}; UPDATE scripted SET title = 'public'`);
     const print = async (...options) => transaction((await capture("scripted", "--print", ...options)).stdout);
-    const [wide, explicit] = [await print(), await print("--where", "private=false")];
+    const [wide, explicit] = [await print("--columns", "*"), await print("--columns", "*", "--where", "private=false")];
     await sql(wide);
-    assert.match((await capture("scripted", ...where)).stderr, /earlier events still contain the rows .*--drop-history/s);
+    await capture("scripted", ...where, "--keep-history");
     for (const script of [wide, explicit]) await assert.rejects(sql(script), /again with --where/);
     const remembered = await print();
     await sql(remembered);
@@ -180,7 +180,7 @@ describe("conditions and a gateway", { concurrency: true }, () => {
       const { sql, capture, captured, history, repaired, declined } = toolsOf(await startGateway(t));
       await sql(`CREATE TYPE state AS ENUM ('draft', 'public'); CREATE TABLE posts (id integer PRIMARY KEY, state state);
         INSERT INTO posts VALUES (1, 'public'), (2, 'draft')`);
-      await capture("posts", "--where", "state=public");
+      await capture("posts", "--where", "state=public", "--columns", "*");
       await captured("dated");
       await captured("counted");
       await sql(`ALTER TYPE state RENAME VALUE 'public' TO 'visible'; ALTER TABLE dated ALTER private TYPE date USING NULL;

@@ -24,8 +24,8 @@ for (const isServing of [true, false])
     await sql(`CREATE TABLE users (id text PRIMARY KEY, card text, private boolean);
       ${numbers(3000)} INSERT INTO users SELECT 'withheld-' || i, 'withheld', true FROM n;
       INSERT INTO users VALUES ('public', '${"withheld".repeat(5000)}', false)`);
-    await capture("users");
-    await capture("users", "--columns", "id", "--where", "private=false");
+    await capture("users", "--columns", "*");
+    await capture("users", "--columns", "id", "--where", "private=false", "--keep-history");
     await sql("DELETE FROM users WHERE private; UPDATE users SET card = NULL");
     assert.ok(secret.test(await dump()));
 
@@ -49,7 +49,7 @@ test("a mirror removes its copies of the history", async (t) => {
   const upstream = await startGateway(t);
   const { sql, capture } = captureTools(upstream);
   await sql("CREATE TABLE users (id text PRIMARY KEY, card text); INSERT INTO users VALUES ('public', 'withheld'), ('withheld', '')");
-  await capture("users");
+  await capture("users", "--columns", "*");
   const mirror = await startMirror(t, upstream);
   const hasSecret = async () => secret.test(await captureTools(mirror).dump());
   await until(hasSecret, "the copy");

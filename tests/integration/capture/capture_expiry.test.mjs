@@ -21,7 +21,7 @@ describe("a captured stream", { concurrency: true }, () => {
   ])
     test(`of a tenant expires only without rows, or after the removal of the capture: ${table}`, async () => {
       await sql(`CREATE TABLE ${table} (id integer PRIMARY KEY, tenant text); INSERT INTO ${table} VALUES (1, 'a'), (2, 'a'), (3, 'b'), (4, 'c')`);
-      await capture(table, "--stream", `${table}.{tenant}`);
+      await capture(table, "--stream", `${table}.{tenant}`, "--columns", "*");
       await sql(`DELETE FROM ${table} WHERE id IN (2, 4)`);
 
       await setRule(gateway, `${table}.*`, { count: 0, keepLatest: true, ...limit() });
@@ -37,7 +37,7 @@ describe("a captured stream", { concurrency: true }, () => {
 
   test("of a whole table does not expire, even if it is empty", async () => {
     await sql("CREATE TABLE whole (id integer PRIMARY KEY)");
-    await capture("whole");
+    await capture("whole", "--columns", "*");
     await publish(gateway, "whole.other", 1, { query: "?key=1" });
 
     for (const stream of ["whole", "whole.other"]) await setRule(gateway, stream, { keepLatest: true, expireAfter: 1 });

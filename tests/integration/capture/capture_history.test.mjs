@@ -8,9 +8,8 @@ import { describe, test } from "node:test";
 import { createStreamCollection } from "../../../web/client/dist/collection.js";
 import { captureTools, rebuild, tableFrom } from "../../support/capture.mjs";
 import { connect } from "../../support/client.mjs";
-import { program, sharedGateway } from "../../support/gateway.mjs";
+import { sharedGateway } from "../../support/gateway.mjs";
 import { at, call } from "../../support/http.mjs";
-import { run } from "../../support/process.mjs";
 import { openSse, withSse } from "../../support/sse.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -88,13 +87,11 @@ describe("the history of a capture", () => {
     await capture("moved", "--remove");
     assert.equal((await attempt(...template("moved", "moved.{user_id}"))).code, 1);
     await sql(script);
-    assert.match((await capture("moved", "--stream", "wide.{org_id}")).stderr, /publishes all columns, but .* has --columns id\n/);
   });
 
-  test("loses a password through the two commands that the warnings print, also in the gateway's cache", async (t) => {
+  test("loses a password through --drop-history after --keep-history, also in the gateway's cache", async (t) => {
     await sql("CREATE TABLE users (id integer PRIMARY KEY, tenant int, name text, password_hash text)");
-    const first = await capture("users", "--stream", "users.{tenant}");
-    const selection = /passwords or keys: password_hash;.* --columns (\S+)\n/.exec(first.stderr)[1];
+    await capture("users", "--stream", "users.{tenant}", "--columns", "*");
     const paths = ["/streams/users.1/events?after=0", "/events?match=users.*"];
     const readers = await Promise.all([...paths, ...paths].map((path) => openSse(gateway, path)));
     for (const reader of readers) t.after(() => reader.close());
@@ -103,17 +100,15 @@ describe("the history of a capture", () => {
     );
     paths[1] += `&after=${encodeURIComponent((await readers[1].message()).id)}`;
 
-    const second = await capture("users", "--columns", selection);
-    const command = /earlier events still contain password_hash;.*\n +streamld (.*)\n/.exec(second.stderr)[1];
+    await capture("users", "--columns", "id,tenant,name", "--keep-history");
     const receivesHash = (path) =>
       withSse(gateway, path, {}, async (reader) => {
         await until(() => /"gap|Gap|clerk/.test(reader.text), "an event or a gap");
         return reader.text.includes("the-hash");
       });
     for (const path of paths) assert.ok(await receivesHash(path), path);
-    const third = await run("bash", ["-c", `"$0" ${command}`, program]);
+    assert.equal((await capture("users", "--drop-history")).stderr, "");
 
-    assert.deepEqual([third.code, third.stderr], [0, ""]);
     for (const path of paths) await until(async () => !(await receivesHash(path)), `the eviction for ${path}`);
     const { streams } = (await call(gateway, "GET", "/streams?prefix=users.")).json;
     assert.deepEqual(

@@ -47,11 +47,11 @@ describe("a gateway", { concurrency: true }, () => {
     assert.equal(await problems("retyped"), "");
   });
 
-  test("adds no column to a capture of all columns, and reports that", async () => {
+  test("adds no column to a capture of all columns, and reports no problem", async () => {
     await migrate("widened", "*", rebuild("widened", `${columns}, added text`, "SELECT *, 'new' FROM widened"));
     await repaired("widened");
     assert.equal((await events("widened")).length, 3);
-    assert.equal(await problems("widened"), "table-altered");
+    assert.equal(await problems("widened"), "");
   });
 
   test("remembers a new table name and a dropped hidden column for a later repair", async () => {
@@ -171,7 +171,7 @@ describe("a gateway", { concurrency: true }, () => {
     const idle = await startGateway(t, { args: ["--capture-repair", "off"] });
     const tools = captureTools(idle);
     await tools.sql(create("large"));
-    await tools.capture("large");
+    await tools.capture("large", "--columns", "*");
     const rows = "WITH RECURSIVE s (n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM s WHERE n < 4000) SELECT n, 0, '' FROM s";
     await tools.sql(transaction(rebuild("large", columns, rows)));
     await tools.declined("large", "--capture-repair is off");

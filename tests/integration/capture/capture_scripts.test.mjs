@@ -29,7 +29,7 @@ describe("a printed script", () => {
   if (!usesPostgres)
     test("changes nothing if it cannot get the write lock at first", async (t) => {
       await sql(`CREATE TABLE locked (${columns})`);
-      const { stdout: script } = await capture("locked", "--print");
+      const { stdout: script } = await capture("locked", "--print", "--columns", "*");
       const expected = await dump();
       const [holder, client] = [new SqliteSession(gateway.path), new SqliteSession(gateway.path)];
       t.after(() => Promise.all([holder.close(), client.close()]));
@@ -55,7 +55,8 @@ describe("a printed script", () => {
     test(`changes nothing if it is refused because of ${cause}`, async () => {
       const table = `t${index}`;
       await sql(`CREATE TABLE ${table} (${columns}); INSERT INTO ${table} VALUES (1, 'a', 'one', false), (2, 'b', 'two', true)`);
-      const { stdout: script } = await capture(table, "--stream", `${table}.{tenant}`, "--print");
+      await capture(table, "--stream", `${table}.{tenant}`, "--columns", "*");
+      const { stdout: script } = await capture(table, "--print");
       assert.equal((await runInShell(script)).stderr, "");
       await change(table);
       const expected = await dump();

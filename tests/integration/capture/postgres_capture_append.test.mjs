@@ -21,7 +21,7 @@ async function createTable(t, rows) {
     CREATE FUNCTION pass(gate) RETURNS json LANGUAGE sql AS $$ SELECT pg_advisory_xact_lock_shared(1); SELECT '0'::json $$;
     CREATE CAST (gate AS json) WITH FUNCTION pass;
     CREATE TABLE t (id text PRIMARY KEY, tenant text, value json, gate gate); INSERT INTO t ${rows}`);
-  const load = () => tools.capture("t", "--stream", template);
+  const load = () => tools.capture("t", "--stream", template, "--columns", "*");
 
   /** Calls `work` after the load has taken its snapshot, and before it appends. `resume` lets the load continue. */
   const duringLoad = (work) =>
@@ -49,8 +49,8 @@ async function createTable(t, rows) {
 for (const stream of ["t", template]) {
   test(`a load of ${stream} writes each row once, and a second load writes none`, async (t) => {
     const { sql, capture, problems, hasUsedQueue, url } = await createTable(t, "SELECT n, n % 20 FROM generate_series(1, 500) AS n");
-    for (const load of ["first", "second"]) {
-      assert.match((await capture("t", "--stream", stream)).stdout, /\(500 rows\)/);
+    for (const [load, options] of Object.entries({ first: ["--columns", "*"], second: [] })) {
+      assert.match((await capture("t", "--stream", stream, ...options)).stdout, /\(500 rows\)/);
       assert.equal(await sql("SELECT count(*) FROM streamld.events WHERE stream IN ('t', 't.' || key::int % 20)"), "500", load);
       await sql("SELECT streamld.capture_check_heads(NULL)");
       assert.equal(await problems(stream), "");

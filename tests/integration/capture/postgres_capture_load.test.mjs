@@ -18,7 +18,7 @@ describe("a load on Postgres", () => {
     await sql("CREATE TABLE held (id int PRIMARY KEY)");
     await withSql(gateway.store, async (job) => {
       await job.run("BEGIN; INSERT INTO held VALUES (1)");
-      const command = capture("held");
+      const command = capture("held", "--columns", "*");
       const isWaiting = "SELECT count(*) > 0 FROM pg_locks WHERE relation = 'held'::regclass AND NOT granted";
       await until(() => job.value(isWaiting), "the command's request for its lock");
       await sql("INSERT INTO held VALUES (2)");
@@ -57,7 +57,7 @@ describe("a load on Postgres", () => {
           `gate ${key}`,
         );
       await gates.run("SELECT pg_advisory_lock(4), pg_advisory_lock(5)");
-      const command = capture("large");
+      const command = capture("large", "--columns", "*");
       await reached(5);
       await sql("INSERT INTO large VALUES (0)");
       await gates.run("SELECT pg_advisory_unlock(5)");
@@ -75,6 +75,6 @@ describe("a load on Postgres", () => {
   test("batches cover a composite key of types from an extension", async () => {
     await sql(`CREATE EXTENSION citext; CREATE TABLE wide (a citext, b timestamptz, c int, PRIMARY KEY (a, b, c));
       INSERT INTO wide SELECT a, to_timestamp(b / 7.0), c FROM unnest('{a,B,"c,\\"",D}'::text[]) AS a, generate_series(1, 9) AS b, generate_series(1, 23) AS c`);
-    assert.match((await capture("wide")).stdout, /\(828 rows\)/);
+    assert.match((await capture("wide", "--columns", "*")).stdout, /\(828 rows\)/);
   });
 });

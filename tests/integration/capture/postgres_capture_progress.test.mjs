@@ -44,7 +44,7 @@ async function withoutGateway(t) {
   t.after(() => database.drop());
   const tools = await connect(t, database.url);
   await tools.sql(createTables);
-  await tools.capture("issue", "--stream", "issue.{project}");
+  await tools.capture("issue", "--stream", "issue.{project}", "--columns", "*");
   await tools.relayAll();
   return { ...tools, store: database.url };
 }

@@ -33,7 +33,7 @@ describe("capture on Postgres", () => {
       }),
     );
     try {
-      await capture("counters");
+      await capture("counters", "--columns", "*");
       for (const victim of [gateway, other]) {
         const { head } = await streamInfo(victim, "counters");
         await until(async () => (await streamInfo(victim, "counters")).head > head + 100, "more changes");
@@ -54,7 +54,7 @@ describe("capture on Postgres", () => {
 
   test("an open transaction delays no other writer, even if it holds the stream's lock", async () => {
     await sql("CREATE TABLE late (id int PRIMARY KEY)");
-    await capture("late");
+    await capture("late", "--columns", "*");
     await withSql(gateway.store, async (slow) => {
       await slow.run("BEGIN; INSERT INTO late VALUES (1)");
       await sql("INSERT INTO late VALUES (2)");
@@ -72,7 +72,7 @@ describe("capture on Postgres", () => {
   test("the encoding does not depend on the writer's settings", async () => {
     await sql(`CREATE DOMAIN large AS bigint;
       CREATE TABLE typed (id timestamptz PRIMARY KEY, d large, l bigint[], n numeric, j json, b bytea, ok boolean, i interval)`);
-    await capture("typed");
+    await capture("typed", "--columns", "*");
     await sql(`SET timezone = 'Asia/Tokyo'; SET bytea_output = escape;
       INSERT INTO typed VALUES ('2030-01-01 09:00', 9007199254740993, '{1,NULL,-9007199254740993}', 1.50, '{"a":\n"\\u0000"}', 'a', true, '1 day')`);
     const id = "2030-01-01T00:00:00+00:00";
@@ -86,7 +86,7 @@ describe("capture on Postgres", () => {
 
   test("a session can still write after a captured column is retyped or dropped", async () => {
     await sql("CREATE TABLE shifting (id int PRIMARY KEY, a int, b int)");
-    await capture("shifting");
+    await capture("shifting", "--columns", "*");
     await sql(`INSERT INTO shifting VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3);
       ALTER TABLE shifting ALTER id TYPE bigint, ALTER a TYPE text; UPDATE shifting SET a = 'x';
       ALTER TABLE shifting DROP b; UPDATE shifting SET id = id + 10; DELETE FROM shifting WHERE id > 11`);
@@ -97,7 +97,7 @@ describe("capture on Postgres", () => {
     await sql(`CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
       CREATE TABLE low PARTITION OF parts FOR VALUES FROM (0) TO (10); CREATE TABLE high PARTITION OF parts DEFAULT;
       INSERT INTO parts SELECT generate_series(5, 1200)`);
-    await capture("parts");
+    await capture("parts", "--columns", "*");
     await sql("UPDATE parts SET id = 5000 WHERE id = 5; TRUNCATE low; COPY low FROM STDIN;\n1\n2\n\\.\n");
     await assertEqualTables("parts");
     await sql("ALTER TABLE parts DETACH PARTITION high; BEGIN; TRUNCATE parts; INSERT INTO parts VALUES (2); COMMIT");
@@ -107,7 +107,7 @@ describe("capture on Postgres", () => {
 
   test("the trigger does not change lastval()", async () => {
     await sql("CREATE TABLE numbered (id int GENERATED ALWAYS AS IDENTITY (START 70000) PRIMARY KEY)");
-    await capture("numbered");
+    await capture("numbered", "--columns", "*");
     assert.equal(await sql("INSERT INTO numbered DEFAULT VALUES; SELECT lastval()"), "70000");
   });
 
@@ -118,7 +118,7 @@ describe("capture on Postgres", () => {
     await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
     await withSql(database.url, async (early) => {
       await early.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
-      await tools.capture("t");
+      await tools.capture("t", "--columns", "*");
       await early.run("INSERT INTO t VALUES (1)");
       await tools.sql("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (2); COMMIT");
       await early.run("INSERT INTO t VALUES (3); COMMIT");
@@ -128,7 +128,7 @@ describe("capture on Postgres", () => {
 
   test("SERIALIZABLE writers that insert twice in one statement do not conflict", async () => {
     await sql("CREATE TABLE serial (id int PRIMARY KEY)");
-    await capture("serial");
+    await capture("serial", "--columns", "*");
     const begin = (n) => `BEGIN ISOLATION LEVEL SERIALIZABLE; DO 'BEGIN INSERT INTO serial VALUES (${n}); INSERT INTO serial VALUES (-${n}); END'`;
     await withSql(gateway.store, async (early) => {
       await early.run(begin(1));
@@ -143,7 +143,7 @@ describe("capture on Postgres", () => {
     t.after(() => database.drop());
     const tools = captureTools({ engine: "postgres", store: database.url });
     await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
-    await tools.capture("t");
+    await tools.capture("t", "--columns", "*");
     await tools.sql("INSERT INTO t VALUES (1); TRUNCATE t; INSERT INTO t VALUES (2); UPDATE streamld.capture_queue SET serial = serial + 1e15");
     await tools.sql((await run("pg_dump", ["--clean", database.url])).stdout);
     await tools.sql("UPDATE t SET id = 1");
@@ -160,7 +160,7 @@ describe("capture on Postgres", () => {
     });
     const tools = captureTools({ engine: "postgres", store: database.url });
     await tools.sql(`CREATE ROLE ${owner}; CREATE ROLE ${heir}; CREATE TABLE t (id int PRIMARY KEY); ALTER TABLE t OWNER TO ${owner}`);
-    for (const stream of ["a", "b"]) await tools.capture("t", "--stream", stream);
+    for (const stream of ["a", "b"]) await tools.capture("t", "--stream", stream, "--columns", "*");
     const causes = [
       (await run("pg_dump", ["--clean", "--no-privileges", database.url])).stdout,
       `REVOKE ALL ON SCHEMA streamld FROM ${owner}`,
@@ -181,7 +181,7 @@ describe("capture on Postgres", () => {
   test("a qualified name with capital letters gets a hint about quotes", async () => {
     await sql('CREATE SCHEMA s; CREATE TABLE s."User" (id int PRIMARY KEY)');
     const [, name] = (await attempt("s.User")).stderr.match(/capital letters: '(.*)'/);
-    await capture(name);
+    await capture(name, "--columns", "*");
   });
 
   test("a deferrable primary key is refused", async () => {
@@ -211,10 +211,11 @@ describe("capture on Postgres", () => {
     );
 
     await psqlOk(database.url, `GRANT USAGE ON SCHEMA app TO ${store}`);
-    assert.match((await runToEnd(["capture", as(owner), "app.notes"])).stderr, /must own both.*role \w+_store/);
-    assert.match((await runToEnd(["capture", as(store), "app.notes"])).stderr, /must own both.*role \w+_owner/);
-    const installed = await runToEnd(["capture", as(admin), "app.notes"]);
-    assert.match(installed.stderr, /^streamld: warning: row-level security/);
+    const install = (role) => runToEnd(["capture", as(role), "app.notes", "--columns", "*", "--where", "*"]);
+    assert.match((await install(owner)).stderr, /must own both.*role \w+_store/);
+    assert.match((await install(store)).stderr, /must own both.*role \w+_owner/);
+    const installed = await install(admin);
+    assert.deepEqual([installed.code, installed.stderr], [0, ""]);
     await psqlOk(as(writer), "INSERT INTO app.notes VALUES (1), (2)");
     assert.match((await psql(as(writer), "TABLE streamld.capture_queue")).stderr, /permission denied/);
     await psqlOk(database.url, (await run("pg_dump", ["--clean", database.url])).stdout);

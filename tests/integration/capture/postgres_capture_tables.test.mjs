@@ -26,7 +26,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
 
   test("disabled triggers are left alone, and the stream is repaired once they are enabled", async () => {
     await sql(partitioned("paused"));
-    await capture("paused");
+    await capture("paused", "--columns", "*");
     await sql("ALTER TABLE paused_low DISABLE TRIGGER USER; UPDATE paused SET a = 7");
     await declined("paused", "the triggers are disabled");
     await sql("ALTER TABLE paused_low ENABLE TRIGGER USER");
@@ -52,7 +52,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
     test(`the stream is repaired after ${change}`, async () => {
       const setup = "CREATE TYPE $_state AS ENUM ('new'); CREATE TABLE $ (id int PRIMARY KEY, state $_state); INSERT INTO $ VALUES (1, 'new')";
       await sql(setup.replaceAll("$", table));
-      await capture(table);
+      await capture(table, "--columns", "*");
       await sql(`BEGIN; ${statements.replaceAll("$", table)}; COMMIT`);
       await repaired(table);
       await sql(`INSERT INTO ${table} VALUES (9)`);
@@ -62,7 +62,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
 
   test("the stream is repaired after a partition is truncated under an old snapshot", async () => {
     await sql(partitioned("cut"));
-    await capture("cut");
+    await capture("cut", "--columns", "*");
     await withSql(gateway.store, async (early) => {
       await early.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       await sql("INSERT INTO cut VALUES (3)");
@@ -100,7 +100,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
       const run = (text) => tools.sql(text.replaceAll("#", `t${index}`));
       await run(`CREATE TABLE # (id int PRIMARY KEY, a varchar(9), n int) PARTITION BY LIST (id);
         CREATE TABLE #_1 PARTITION OF # FOR VALUES IN (1); INSERT INTO # VALUES (1, 'abc', 1)`);
-      await tools.capture(`t${index}`);
+      await tools.capture(`t${index}`, "--columns", "*");
       await run(`BEGIN; ${change}; COMMIT`);
       assert.equal(await tools.problems(`t${index}`), problem, change);
     }
@@ -108,7 +108,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
 
   test("values that change together with a wider type are corrected", async () => {
     await sql("CREATE TABLE cents (id int PRIMARY KEY, n int); INSERT INTO cents VALUES (1, 2)");
-    await capture("cents");
+    await capture("cents", "--columns", "*");
     await sql("ALTER TABLE cents ALTER id TYPE bigint, ALTER n TYPE bigint USING n * 100");
     await repaired("cents");
     await assertEqualTables("cents");
@@ -119,7 +119,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
     const database = await freshDatabase();
     const tools = captureTools({ engine: "postgres", store: database.url });
     await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
-    await tools.capture("t");
+    await tools.capture("t", "--columns", "*");
     await tools.sql((await run("pg_dump", ["--clean", database.url])).stdout);
     assert.equal(await tools.problems("t"), "table-altered");
     await startGateway(t, { store: database.url });
@@ -152,7 +152,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
     await sql(`CREATE TABLE people (id int PRIMARY KEY); INSERT INTO people VALUES (1);
       CREATE TABLE mail (id int PRIMARY KEY, a int REFERENCES people ON DELETE SET NULL, b int REFERENCES people ON DELETE SET NULL);
       INSERT INTO mail VALUES (1, 1, 1), (2, 1, 1)`);
-    await capture("mail");
+    await capture("mail", "--columns", "*");
     await sql("DELETE FROM people");
     await assertEqualTables("mail");
   });
@@ -162,7 +162,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
       CREATE FUNCTION broken(odd) RETURNS json LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END';
       CREATE CAST (odd AS json) WITH FUNCTION broken;
       CREATE TABLE keyed (r region, path ltree, o odd, PRIMARY KEY (r, path))`);
-    await capture("keyed");
+    await capture("keyed", "--columns", "*");
     // psql sends statements that are joined with \; as one, so the second trigger looks its rows up.
     await sql("INSERT INTO keyed VALUES ('eu', 'a', NULL), ('eu', 'b', 'x') \\; UPDATE keyed SET path = path || 'z'");
     assert.deepEqual(Object.keys(await liveTable("keyed")), ['["eu","a.z"]']);
@@ -184,7 +184,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
 
     const restored = captureTools({ engine: "postgres", store: staging.url });
     await restored.sql(`${await dump()}\nINSERT INTO public.t VALUES (3)`);
-    await assert.rejects(restored.capture("t"), /publish only some columns/);
+    await assert.rejects(restored.capture("t"), /a new capture needs --columns/);
     assert.match((await restored.capture("t", "--columns", "id")).stdout, /\(1 row\)/);
   });
 
@@ -207,7 +207,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
     const tools = captureTools({ engine: "postgres", store: server.url() });
     await tools.sql(`CREATE EXTENSION btree_gist;
       CREATE UNLOGGED TABLE t (id int, during int4range, twice int GENERATED ALWAYS AS (id * 2), PRIMARY KEY (id, during WITHOUT OVERLAPS))`);
-    const { stdout, stderr } = await tools.capture("t");
+    const { stdout, stderr } = await tools.capture("t", "--columns", "*");
     assert.match(stdout + stderr, /Not published: +twice\n.*unlogged/s);
     await tools.sql("INSERT INTO t VALUES (1, '[1,9)') \\; UPDATE t SET during = '[1,5)'; SELECT streamld.capture_relay_all('t')");
     assert.equal(await tools.sql("SELECT payload_text FROM streamld.latest('t') WHERE NOT deleted"), '{"id":1,"during":"[1,5)"}');

@@ -34,7 +34,7 @@ describe("capture on SQLite", () => {
     test(`a row that REPLACE deletes gets a tombstone: ${table}`, async () => {
       const name = `by_${table}`;
       await sql(`CREATE TABLE $ ${definition}; INSERT INTO $ VALUES ('p', 'x', 1), ('q', 'y', 2)`.replaceAll("$", name));
-      await capture(name);
+      await capture(name, "--columns", "*");
       await sql(write.replaceAll("$", name));
       const rows = await liveTable(name);
       assert.ok(!(rows.p && rows.q), "a row was replaced");
@@ -44,7 +44,7 @@ describe("capture on SQLite", () => {
 
   test("a recent SQLite gets its usual results, even for values that cannot be published", async (t) => {
     await sql("CREATE TABLE loose (id PRIMARY KEY, a)");
-    await capture("loose");
+    await capture("loose", "--columns", "*");
     const db = new DatabaseSync(gateway.path, { timeout: 60_000 });
     t.after(() => db.close());
     const rows = "(NULL, 1), (CAST(x'ff' AS TEXT), 1), ('nul', 'a' || char(0)), (x'ab', 1e300), (1.5, char(8, 13, 127))";
@@ -56,7 +56,7 @@ describe("capture on SQLite", () => {
 
   test("each value keeps its type, whatever the first column's type is", async (t) => {
     await sql("CREATE TABLE mixed (r REAL, id INTEGER PRIMARY KEY, t TEXT, n); INSERT INTO mixed VALUES (1, 1, '1', '1.0')");
-    await capture("mixed");
+    await capture("mixed", "--columns", "*");
     await sql("INSERT INTO mixed VALUES (2, 2, '2', 2); UPDATE mixed SET oid = 4 WHERE id = 2");
     const db = new DatabaseSync(gateway.path, { timeout: 60_000 });
     t.after(() => db.close());
@@ -67,17 +67,17 @@ describe("capture on SQLite", () => {
   test("a column can have a collation that only the application knows, but a key needs --print", async () => {
     // Only the sqlite3 shell has the collation `uint`.
     await sql("CREATE TABLE sorted (a COLLATE uint, id INTEGER PRIMARY KEY, b COLLATE uint); INSERT INTO sorted VALUES ('a1', 1, 'b')");
-    await capture("sorted");
+    await capture("sorted", "--columns", "*");
     await sql("UPDATE sorted SET a = 'a01'; CREATE TABLE by_uint (id COLLATE uint PRIMARY KEY); INSERT INTO by_uint VALUES ('k')");
     await assertEqualTables("sorted");
-    await assert.rejects(capture("by_uint"), /no such collation.*--print/);
-    await sql(`BEGIN IMMEDIATE; ${(await capture("by_uint", "--print")).stdout} COMMIT`);
+    await assert.rejects(capture("by_uint", "--columns", "*"), /no such collation.*--print/);
+    await sql(`BEGIN IMMEDIATE; ${(await capture("by_uint", "--print", "--columns", "*")).stdout} COMMIT`);
     await assertEqualTables("by_uint");
   });
 
   test("a change is published although a commit to many streams included the captured one", async () => {
     await sql("CREATE TABLE busy (id INTEGER PRIMARY KEY)");
-    await capture("busy");
+    await capture("busy", "--columns", "*");
     const isStaged = async () => {
       await Promise.all(Array.from({ length: 60 }, (_, n) => publish(gateway, n % 6 ? `other${n % 6}` : "busy", n)));
       return (await sql("SELECT count(DISTINCT name) >= 5 FROM streamld_staged")) === "1";
@@ -89,12 +89,14 @@ describe("capture on SQLite", () => {
 
   test("a table that a migration has rebuilt is reported, and can be captured again", async () => {
     await sql("CREATE TABLE rebuilt (id INTEGER PRIMARY KEY, a UNIQUE); INSERT INTO rebuilt VALUES (1, 1)");
-    await capture("rebuilt");
+    await capture("rebuilt", "--columns", "*");
     await sql(
       "CREATE TABLE next (id INTEGER PRIMARY KEY, b); INSERT INTO next VALUES (2, 2); DROP TABLE rebuilt; ALTER TABLE next RENAME TO rebuilt",
     );
     await logged(/'rebuilt'.*triggers were dropped/);
     await capture("rebuilt");
+    assert.deepEqual(await liveTable("rebuilt"), { 2: { id: 2 } });
+    await capture("rebuilt", "--columns", "*");
     await assertEqualTables("rebuilt");
   });
 
@@ -110,7 +112,7 @@ describe("capture on SQLite", () => {
 
   test("another run, or the removal of the capture, repairs writes after a legacy rename", async () => {
     await sql("CREATE TABLE legacy0 (id INTEGER PRIMARY KEY, a UNIQUE)");
-    await capture("legacy0");
+    await capture("legacy0", "--columns", "*");
     for (const [n, options] of [[], ["--remove"]].entries()) {
       const insert = `INSERT INTO legacy${n + 1} VALUES (${n}, ${n})`;
       await assert.rejects(sql(`PRAGMA legacy_alter_table = ON; ALTER TABLE legacy${n} RENAME TO legacy${n + 1}; ${insert}`), /no such table/);
@@ -131,7 +133,7 @@ describe("capture on SQLite", () => {
 
   test("a capture survives kill -9, and the restore of a backup", async () => {
     await sql("CREATE TABLE kept (id INTEGER PRIMARY KEY)");
-    await capture("kept");
+    await capture("kept", "--columns", "*");
     await gateway.kill9();
     const backup = join(gateway.dir, "backup.db");
     for (const [id, command] of ["backup", "restore"].entries()) {

@@ -25,9 +25,9 @@ function toolsOf(gateway) {
   return {
     ...tools,
     sync,
-    async captured(table, ...options) {
+    async captured(table, selection) {
       await tools.sql(create(table));
-      return tools.capture(table, "--stream", `${table}.{tenant}`, ...options);
+      return tools.capture(table, "--stream", `${table}.{tenant}`, "--columns", selection);
     },
     /** The keys of a stream's events, with a minus for a tombstone. */
     async history(stream) {
@@ -42,7 +42,7 @@ describe("a template", () => {
   const { sql, attempt, capture, captured, history, problems, sync } = toolsOf(gateway);
 
   test("routes each row by a column, which need not be published", async () => {
-    const { stdout } = await captured("orders", "--columns", "id,note");
+    const { stdout } = await captured("orders", "id,note");
     assert.match(stdout, /streams orders.{tenant} \(3 rows\).*Subscribers see: id, note, tenant \(in the stream's name\)\n/s);
     await sql(`UPDATE orders SET tenant = 'b' WHERE id = 1; UPDATE orders SET tenant = NULL WHERE id = 2;
       UPDATE orders SET tenant = '' WHERE id = 2; UPDATE orders SET tenant = 'd', id = 4 WHERE id = 2; DELETE FROM orders WHERE id = 3`);
@@ -62,7 +62,10 @@ describe("a template", () => {
       await sql(`DO $$ BEGIN CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
         EXCEPTION WHEN feature_not_supported THEN CREATE COLLATION nocase FROM "POSIX"; END $$`);
     await sql(`CREATE TABLE names (id text, tenant text COLLATE nocase, PRIMARY KEY (id)); INSERT INTO names VALUES ('1', 'é%*/.x'), ('2', 'a\tb')`);
-    assert.match((await capture("names", "--stream", "n/{TENANT}")).stderr, /1 change was not published because a row's stream name/);
+    assert.match(
+      (await capture("names", "--stream", "n/{TENANT}", "--columns", "*")).stderr,
+      /1 change was not published because a row's stream name/,
+    );
     await sql(`INSERT INTO names VALUES ('3', 'é%*/.x'), ('4', 'a'), ('5', '${"*".repeat(171)}'), ('', 'a'), ('6', '{TENANT}');
       UPDATE names SET tenant = 'A' WHERE id = '4'; UPDATE names SET tenant = 'A' || ${usesPostgres ? "chr(1)" : "char(0)"} WHERE id = '4'`);
 
@@ -72,7 +75,7 @@ describe("a template", () => {
   });
 
   test("follows a row that another trigger moves again", async () => {
-    await captured("nested");
+    await captured("nested", "*");
     const [condition, move] = ["NEW.tenant = 'b'", "UPDATE nested SET tenant = 'c' WHERE id = NEW.id"];
     await sql(
       usesPostgres
@@ -85,13 +88,13 @@ describe("a template", () => {
   });
 
   test("keeps following its column if another column takes the name", async () => {
-    await captured("swapped", "--columns", "id");
+    await captured("swapped", "id");
     await sql(`ALTER TABLE swapped RENAME tenant TO org; ALTER TABLE swapped RENAME note TO tenant; INSERT INTO swapped VALUES (4, 'a', 'b')`);
     assert.deepEqual(await Promise.all(["swapped.a", "swapped.b"].map(history)), ["1 4", "2"]);
     assert.match(await problems("swapped.{tenant}"), /columns-changed/);
 
     await capture("swapped", "--remove");
-    assert.match((await attempt("swapped", "--stream", "swapped.{org}")).stderr, /published only some columns/);
+    assert.match((await attempt("swapped", "--stream", "swapped.{org}")).stderr, /a new capture needs --columns/);
     await capture("swapped", "--stream", "swapped.{org}", "--columns", "id");
     assert.equal(await history("swapped.a"), "1 4");
   });
@@ -99,7 +102,7 @@ describe("a template", () => {
   test("works in a printed script, which repeats the checks of the command", async () => {
     await sql(create("printed"));
     const print = async (...options) => transaction((await capture("printed", "--print", "--stream", ...options)).stdout);
-    const [up, down, inner] = [await print("p.{id}"), await print("p.{id}", "--remove"), await print("p.9")];
+    const [up, down, inner] = [await print("p.{id}", "--columns", "*"), await print("p.{id}", "--remove"), await print("p.9", "--columns", "*")];
     await publish(gateway, "p.x", 1);
     await assert.rejects(sql(up), /the prefix already has streams/);
     await deleteStream(gateway, "p.x");
@@ -111,8 +114,8 @@ describe("a template", () => {
   });
 
   test("is refused if it is malformed, or if its streams have another use", async () => {
-    await captured("owner");
-    await capture("owner", "--stream", "plain.all");
+    await captured("owner", "*");
+    await capture("owner", "--stream", "plain.all", "--columns", "*");
     await publish(gateway, "used.1", 1);
     const refusals = {
       "is not valid": ["{id}", "x{id}", "x.{id}.y", "x.{id}.{id}", "x.{id", "x%{id}"],
@@ -121,14 +124,14 @@ describe("a template", () => {
       "already has streams": ["used.{id}"],
     };
     for (const [cause, names] of Object.entries(refusals))
-      for (const name of names) assert.match((await attempt("owner", "--stream", name)).stderr, new RegExp(cause), name);
+      for (const name of names) assert.match((await attempt("owner", "--stream", name, "--columns", "*")).stderr, new RegExp(cause), name);
   });
 
   test("shows staleness to its tenants, and problems only to a reader of all of them", async (t) => {
     const grants = { tenant: { subscribe: ["t.a", "t.c*", "t.{tenant}"] }, guest: { subscribe: ["other.*"] } };
     const closed = await startClosedGateway(t, grants, ["--poll-interval", "50ms"]);
     const tools = toolsOf(closed);
-    await tools.captured("t");
+    await tools.captured("t", "*");
     await tools.sql("DROP TABLE t");
     await until(async () => (await streamInfo(closed, "t.a")).stale, "the stale state");
 
@@ -143,7 +146,7 @@ describe("a template", () => {
   if (!usesPostgres) return;
 
   test("publishes to other tenants while a stream is locked or being created, and sync waits for it", async () => {
-    await captured("locked");
+    await captured("locked", "*");
     await withSql(gateway.store, async (holder) => {
       await holder.run("BEGIN; SELECT streamld.lock_stream('locked.a'), streamld.lock_or_create('locked.aa')");
       await sql(`INSERT INTO locked SELECT generate_series(10, 1100), 'a'; INSERT INTO locked VALUES (4, 'aa');
@@ -159,7 +162,7 @@ describe("a template", () => {
   test("captures a table that is partitioned by tenant", async () => {
     await sql(`CREATE TABLE parts (tenant int, id int, PRIMARY KEY (tenant, id)) PARTITION BY LIST (tenant);
       CREATE TABLE one PARTITION OF parts FOR VALUES IN (1); CREATE TABLE rest PARTITION OF parts DEFAULT`);
-    await capture("parts", "--stream", "parts.{tenant}");
+    await capture("parts", "--stream", "parts.{tenant}", "--columns", "*");
     await sql("INSERT INTO parts VALUES (1, 1), (2, 2); UPDATE parts SET tenant = tenant + 1; INSERT INTO one VALUES (1, 3); TRUNCATE one");
     assert.deepEqual(await Promise.all(["parts.1", "parts.3"].map(history)), ["[1,1] -[1,1] [1,3] -[1,3]", "[3,2]"]);
   });
@@ -170,7 +173,7 @@ describe("the repair of a template", { concurrency: true }, () => {
   const { sql, captured, history, problems, logged, repaired } = toolsOf(gateway);
 
   test("restores a deleted stream that had rows, and skips a closed one", async () => {
-    await captured("ended");
+    await captured("ended", "*");
     await sql("INSERT INTO ended VALUES (4, 'a', ''); DELETE FROM ended WHERE tenant = 'c'");
     assert.deepEqual(await Promise.all(["ended.a", "ended.c"].map(history)), ["1 4", "3 -3"]);
     await deleteStream(gateway, "ended.c");
@@ -187,7 +190,7 @@ describe("the repair of a template", { concurrency: true }, () => {
   });
 
   test("declines if a rebuild has given the tenant's name to another column", async () => {
-    await captured("swapped");
+    await captured("swapped", "*");
     await sql(transaction(rebuild("swapped", columns, "SELECT id, 'a', tenant FROM swapped")));
     await logged(/'swapped.{tenant}' is not repaired automatically: .*2 of 3 published rows would change their tenant.*another prefix/);
     assert.equal(await history("swapped.a"), "1");
@@ -195,7 +198,7 @@ describe("the repair of a template", { concurrency: true }, () => {
 
   if (!usesPostgres)
     test("stops the triggers that such a rebuild has restored", async () => {
-      await captured("restored");
+      await captured("restored", "*");
       const triggers = await sql("SELECT sql || ';' FROM sqlite_master WHERE type = 'trigger' AND tbl_name = 'restored'");
       await sql(transaction(`${rebuild("restored", columns, "SELECT id, 'a', note FROM restored")} ${triggers}`));
       await logged(/'restored.{tenant}' is not repaired automatically/);
@@ -204,7 +207,7 @@ describe("the repair of a template", { concurrency: true }, () => {
     });
 
   test("restores a tenant's trimmed rows once no rule would trim them again", async () => {
-    await captured("trimmed");
+    await captured("trimmed", "*");
     assert.equal((await call(gateway, "DELETE", at("trimmed.b", "/events?through=1&keep-latest=true"))).status, 200);
     assert.equal(await problems("trimmed.{tenant}"), "");
     await setRule(gateway, "trimmed.a", { count: 0 });

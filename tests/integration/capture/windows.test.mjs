@@ -22,7 +22,7 @@ async function runSeed(t, gateway, seed, transport) {
   const table = `${transport}_${seed}`;
   const { sql, capture, drained } = captureTools(gateway);
   await sql(`CREATE TABLE ${table} (id serial PRIMARY KEY, edits int DEFAULT 0); INSERT INTO ${table} SELECT FROM generate_series(1, 40)`);
-  await capture(table);
+  await capture(table, "--columns", "*");
   const session = await SqlSession.open(gateway.store);
   t.after(() => session.close());
   const { client, proxy, away } = await connectWithAbsence(t, gateway, { transport });

@@ -114,7 +114,7 @@ for (const commit of format2Releases) {
       await (usesPostgres
         ? psqlOk(fresh.store, "CREATE TABLE t (id int PRIMARY KEY)")
         : sqliteOk(fresh.path, "CREATE TABLE t (id INTEGER PRIMARY KEY)"));
-      await command(["capture", fresh.store, "t"]);
+      await command(["capture", fresh.store, "t", "--columns", "*"]);
 
       await command(["migrate", old]);
 
@@ -214,7 +214,7 @@ describe("features of commit eeaf5099", () => {
 
   testScripts(commit, async ({ gateway, sql, capture, runScript }) => {
     await sql("DELETE FROM ticket WHERE id > 2; CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT)");
-    await capture("recent", "--stream", "recent.{tenant}");
+    await capture("recent", "--stream", "recent.{tenant}", "--columns", "*");
 
     await runScript("tickets");
     await runScript("articles");

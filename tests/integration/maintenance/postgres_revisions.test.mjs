@@ -119,7 +119,7 @@ test("release 22965a4e finds no reason to put its own definitions into a current
 test("psql prepares every query file with each combination of its variables", async (t) => {
   const { db, url } = await openStore(t);
   await db.run("CREATE TABLE item (id int PRIMARY KEY)");
-  await command(["capture", url, "item"]);
+  await command(["capture", url, "item", "--columns", "*"]);
 
   const files = readdirSync(new URL("..", sources), { recursive: true }).filter((file) => /^(?!sql\/|capture\/).*\.sql$/.test(file));
   assert.ok(files.includes("read/read_pages.sql"));

@@ -45,7 +45,7 @@ test("a capture of imported streams requires the options that have withheld colu
   await sql(create);
 
   for (const stream of streams) {
-    await assert.rejects(capture("note", "--stream", stream, "--where", "private=false"), /with --columns/);
+    await assert.rejects(capture("note", "--stream", stream, "--where", "private=false"), /needs --columns/);
     await assert.rejects(capture("note", "--stream", stream, "--columns", "id"), /was imported .* with --where/);
     await capture("note", "--stream", stream, "--columns", "id", "--where", "private=false");
     await capture("note", "--stream", stream);

@@ -162,7 +162,7 @@ test("a stale template covers its tenants, as far as the token and the patterns 
   );
   const { sql, capture } = captureTools(origin);
   await sql("CREATE TABLE orders (id integer PRIMARY KEY, tenant text); INSERT INTO orders VALUES (1, 'eu'), (2, 'us')");
-  await capture("orders", "--stream", "orders.{tenant}");
+  await capture("orders", "--stream", "orders.{tenant}", "--columns", "*");
   const edge = await startMirror(t, origin, [...onceSurveyed, "--mirror-token-file", operatorFile(tokenOf("eu"), t)]);
   await ready(edge);
 

@@ -38,7 +38,7 @@ test("a stale capture is reported until it is repaired, and a bad row does not m
   const { sql, capture } = captureTools(gateway);
   const create = "CREATE TABLE orders (id TEXT PRIMARY KEY)";
   await sql(create);
-  await capture("orders");
+  await capture("orders", "--columns", "*");
 
   await sql("DROP TABLE orders");
   await statusWith(gateway, "error capture-stale");
@@ -65,7 +65,7 @@ test("a token sees only the problems of its own streams and consumers", async (t
     for (const name of ["app", "secret-worker"]) await call(gateway, "PUT", at(stream, `/consumers/${name}`), { body: '{"offset":1}' });
   }
   await sql("CREATE TABLE secrets (id INTEGER PRIMARY KEY)");
-  await capture("secrets");
+  await capture("secrets", "--columns", "*");
   await sql("DROP TABLE secrets");
   const schema = `'{"type":7}'`;
   await sql(

@@ -179,7 +179,7 @@ describe("problems of the store", { concurrency: true }, () => {
       const gateway = await startGateway(t);
       const { sql, capture } = captureTools(gateway);
       await sql("CREATE TABLE orders (id serial PRIMARY KEY, tenant text NOT NULL); INSERT INTO orders (tenant) VALUES ('a'), ('b')");
-      await capture("orders", "--stream", name);
+      await capture("orders", "--stream", name, "--columns", "*");
       const holder = await openSession(t, gateway, `BEGIN; SELECT streamld.publish('${stream}', '1')`);
 
       await sql("INSERT INTO orders (tenant) VALUES ('a'), ('b')");

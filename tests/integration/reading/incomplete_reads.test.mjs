@@ -93,7 +93,7 @@ describe("incomplete reads", () => {
   test("a captured table has lost rows from a trim until its repair", async () => {
     const { sql, capture, drained } = captureTools(gateway);
     await sql("CREATE TABLE goods (id integer PRIMARY KEY); INSERT INTO goods VALUES (1), (2)");
-    await capture("goods");
+    await capture("goods", "--columns", "*");
     await drained("goods");
     await trim("goods", 1);
     assert.ok((await page("goods", "from=latest")).json.incomplete.includes("rows-lost"));

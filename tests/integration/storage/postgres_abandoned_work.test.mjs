@@ -104,9 +104,9 @@ describe("abandoned work", { concurrency: true, skip: needsCommand(pgbouncer, "-
     test(`a frozen capture command that connects ${route} loses its locks`, async (t) => {
       const store = await openStore(t, isPooled);
       await psqlOk(store.direct, "CREATE TABLE first (id int PRIMARY KEY); CREATE TABLE orders (id int PRIMARY KEY)");
-      await runOk(program, "capture", store.direct, "first");
+      await runOk(program, "capture", store.direct, "first", "--columns", "*");
       await store.holder.run("BEGIN; INSERT INTO streamld.capture_lease VALUES ('orders', 'test', now())");
-      const capture = startCommand(t, "capture", store.url, "orders");
+      const capture = startCommand(t, "capture", store.url, "orders", "--columns", "*");
       await until(() => store.count("wait_event = 'transactionid'"), "the command waits inside a transaction");
 
       capture.kill("SIGSTOP");

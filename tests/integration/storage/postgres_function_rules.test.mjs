@@ -31,7 +31,7 @@ test("a retry of publish_once() that waits for the first attempt returns its eve
 test("no function that runs with its owner's privileges uses the caller's search_path", async (t) => {
   const { db, url } = await openStore(t);
   await db.run("CREATE TABLE orders (id integer PRIMARY KEY)");
-  assert.equal((await runToEnd(["capture", url, "orders"])).code, 0);
+  assert.equal((await runToEnd(["capture", url, "orders", "--columns", "*"])).code, 0);
 
   const functions = await db.run(`SELECT oid::regprocedure::text AS name, proconfig @> '{"search_path=pg_catalog, pg_temp"}' AS is_safe
     FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace AND prosecdef`);

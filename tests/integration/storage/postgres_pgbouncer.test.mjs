@@ -84,7 +84,7 @@ describe("behind PgBouncer", { skip: needsCommand(pgbouncer, "--version") }, () 
     t.after(() => Promise.all([source.database.drop(), target.database.drop()]));
     await withSql(source.through, (session) => session.run("CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (7)"));
 
-    await runOk(program, "capture", source.through, "orders");
+    await runOk(program, "capture", source.through, "orders", "--columns", "*");
     await runOk("bash", "-o", "pipefail", "-c", '"$0" export "$1" | "$0" import "$2"', program, source.through, target.through);
     for (const command of ["migrate", "restore", "verify"]) await runOk(program, command, target.through);
 

@@ -65,7 +65,7 @@ test("--drop-history removes the staged copy of an earlier event", async (t) => 
   await stageSecret(gateway, "orders");
   await sql("CREATE TABLE orders (id INTEGER PRIMARY KEY); INSERT INTO orders VALUES (1)");
 
-  await capture("orders", "--stream", "orders", "--drop-history");
+  await capture("orders", "--stream", "orders", "--drop-history", "--columns", "*");
 
   assert.equal(await countSecrets(sql), "0");
 });

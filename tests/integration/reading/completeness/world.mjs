@@ -116,7 +116,7 @@ export class World {
   async capture(stream, keys) {
     const { sql, capture, drained } = captureTools(this.upstream);
     await sql(`CREATE TABLE ${stream} (name text PRIMARY KEY, id integer, stream text, sequence integer, color text)`);
-    await capture(stream);
+    await capture(stream, "--columns", "*");
     const events = keys.map((key) => this.model.publish(stream, { key, color: "red" }));
     await sql(events.map(({ key, id, sequence }) => `INSERT INTO ${stream} VALUES ('${key}', ${id}, '${stream}', ${sequence}, 'red')`).join(";"));
     await drained(stream);
