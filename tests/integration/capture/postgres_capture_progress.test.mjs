@@ -206,7 +206,8 @@ test("a gateway updates the queue of an earlier script, whose trigger then loses
     await late.run("COMMIT");
     await drained("issue.p");
   }
-  await sql(`${createTables}; ${earlierScript}`);
+  // The lease keeps the gateway from replacing the trigger.
+  await sql(`${createTables}; ${earlierScript}; INSERT INTO streamld.capture_lease VALUES ('issue.{project}', 'test', now() + '1 hour')`);
   const installed = await db.value(triggerVersion);
 
   await commitLate(1, hasNewFunctions); // The open transaction postpones the index.
@@ -227,7 +228,7 @@ test("an update adds nothing that a logical replica lacks, and keeps the schema 
   const published = `SELECT count(*) FROM pg_publication_tables JOIN information_schema.columns ON (table_schema, table_name) = (schemaname, tablename)`;
   const before = await db.value(published);
 
-  await capture("offer");
+  await capture("offer", "--columns", "*");
   assert.equal(await db.value(published), before);
   assert.equal(await db.value("SELECT has_table_privilege('pg_monitor', 'streamld.capture_progress', 'SELECT')"), true);
 
@@ -242,7 +243,7 @@ test("the command adds the index to an earlier queue with entries, but a printed
   const { db, sql, capture, relayAll, history } = await connect(t, gateway.store);
   await sql(`${createTables}; ${earlierScript}; ${insert(1)}`);
 
-  await sql((await capture("offer", "--print")).stdout);
+  await sql((await capture("offer", "--print", "--columns", "*")).stdout);
   assert.equal(await db.value(hasIndex), false);
   await capture("offer");
   assert.equal(await db.value(hasIndex), true);
@@ -262,7 +263,7 @@ test("the command replaces the shared functions only after they or the store's p
     await capture("offer");
     return (await version()) !== before;
   }
-  await capture("offer"); // The first capture has granted privileges to the table's owner.
+  await capture("offer", "--columns", "*"); // The first capture has granted privileges to the table's owner.
 
   assert.equal(await replacesAfter(insert(1)), false);
   for (const change of ["ALTER FUNCTION streamld.capture_lock COST 7", "GRANT INSERT ON streamld.event TO pg_monitor"])

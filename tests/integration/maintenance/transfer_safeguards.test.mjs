@@ -47,6 +47,8 @@ test("a capture of imported streams requires the options that have withheld colu
   for (const stream of streams) {
     await assert.rejects(capture("note", "--stream", stream, "--where", "private=false"), /needs --columns/);
     await assert.rejects(capture("note", "--stream", stream, "--columns", "id"), /was imported .* with --where/);
+  }
+  for (const stream of streams) {
     await capture("note", "--stream", stream, "--columns", "id", "--where", "private=false");
     await capture("note", "--stream", stream);
     assert.deepEqual(await liveTable(stream.replace("{tenant}", "a")), { 1: { id: 1 } });
