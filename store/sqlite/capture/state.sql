@@ -31,13 +31,13 @@ END;
 
 -- The key `capture_hidden:STREAM<tab>COLUMN` of streamld_meta has the time at which a published column was hidden. A
 -- current script checks that time and deletes the key, so this trigger stops only the scripts of 0.4.0. It cannot call
--- json_quote(), which SQLite 3.40 refuses in a trigger if trusted_schema is off.
+-- json_quote(), which SQLite 3.40 refuses in a trigger if trusted_schema is off, and Django would misread a backslash.
 CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_columns BEFORE INSERT ON streamld_capture_record
 BEGIN
     SELECT RAISE(ABORT, 'streamld: the stream has other columns now, so print this script again with --columns')
     FROM streamld_meta
     WHERE instr(key, 'capture_hidden:' || NEW.stream || char(9)) = 1
-        AND instr(NEW.columns, '"' || replace(replace(substr(key, instr(key, char(9)) + 1), '\', '\\'), '"', '\"') || '"');
+        AND instr(NEW.columns, '"' || replace(replace(substr(key, instr(key, char(9)) + 1), char(92), char(92, 92)), '"', char(92, 34)) || '"');
 END;
 
 -- If the client continues after that error, the capture has no record. This undoes the script at the end of its load.
