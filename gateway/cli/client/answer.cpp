@@ -2,6 +2,7 @@
 
 #include "base/percent_encoding.hpp"
 #include "base/printable.hpp"
+#include "cli/common/target_options.hpp"
 #include "http_client/json_body.hpp"
 
 #include <algorithm>
@@ -47,8 +48,7 @@ std::string explain_refusal(
         return "a proxy at " + from.name() +
                " requires a user name and password; use a URL that bypasses its login";
     if (answer.status == 401 && from.token.empty())
-        return "the gateway at " + from.name() +
-               " requires a token; pass one with --token-file FILE or STREAMLD_TOKEN";
+        return "the gateway at " + from.name() + " requires a token; " + token_advice();
     if (answer.status == 401)
         return "the gateway at " + from.name() +
                " rejected the token; run streamld token explain to see why";

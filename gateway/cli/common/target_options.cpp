@@ -46,4 +46,12 @@ http_client::target read_target(const invocation& call) {
     }
 }
 
+std::string token_advice() {
+    const std::string packaged = "/etc/streamld/admin.token";
+    std::string advice = "pass one with --token-file FILE or STREAMLD_TOKEN";
+    if (std::error_code ignored; std::filesystem::exists(packaged, ignored))
+        advice += "; for this machine's service, run as root with --token-file " + packaged;
+    return advice;
+}
+
 } // namespace streamld::app

@@ -1,5 +1,6 @@
 #include "auth/settings.hpp"
 #include "base/split.hpp"
+#include "cli/common/target_options.hpp"
 #include "cli/doctor/asking.hpp"
 #include "cli/doctor/checks.hpp"
 #include "cli/doctor/cures.hpp"
@@ -231,8 +232,7 @@ finding judge_refusal(
         return {
             "access",
             verdict::fault,
-            "the gateway requires a token for the remaining checks; pass one with --token-file "
-            "FILE or STREAMLD_TOKEN"};
+            "the gateway requires a token for the remaining checks; " + token_advice()};
     if (answer.status == 401 && !was_token_seen)
         return lost("Authorization", "tokens do not reach the gateway", proxy);
     if (answer.status == 403 &&
