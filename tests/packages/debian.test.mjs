@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: debian iproute proxies
+// tools: debian git iproute proxies
 // load: long
 //
 // The Debian package, as an operator uses it: on a machine without the checkout.
@@ -15,6 +15,7 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { program } from "../support/gateway.mjs";
 import { namedBlock } from "../support/named_block.mjs";
+import { baseline } from "../support/releases.mjs";
 import { runOk } from "../support/run.mjs";
 import { needsCommand, needsRight } from "../support/tools.mjs";
 
@@ -55,13 +56,48 @@ describe("the Debian package", () => {
     );
   });
 
+  /** Runs a function of require_tokens.sh, and returns the lines that it prints. */
+  async function factsOf(scenario) {
+    for (const file of ["require_tokens.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
+    await writeFile(join(folder, "token"), namedBlock("docs/operations/install.md", "token"));
+    await writeFile(join(folder, "require-tokens"), namedBlock("docs/operations/upgrade.md", "require-tokens"));
+    return (await runOk(machine, folder, "/srv/require_tokens.sh", scenario)).trim().split("\n");
+  }
+
+  it("requires a generated token in a new installation, and says where it is", { skip: needsRight(machine, "/srv", "true") }, async () => {
+    assert.deepEqual(await factsOf("install_anew"), [
+      "after an interrupted installation: token, 401",
+      "admin.token root:root 600",
+      "streamld.conf root:streamld 640",
+      "tokens root:streamld 640",
+      ...["streams", "doctor"].map((command) => `${command} advises: --token-file /etc/streamld/admin.token`),
+      "upgrade with the tokens in a drop-in: restarted, 401",
+      "after a purge: token, 401",
+      "the purged token: 401",
+    ]);
+  });
+
+  const lacksHistory = needsRight("git", "-C", here, "cat-file", "-e", baseline);
+  it("leaves the open service of 0.4.0 open, and says so", { skip: needsRight(machine, "/srv", "true") || lacksHistory }, async () => {
+    await runOk("bash", "-c", `${here}/make_earlier_package ${baseline} ${folder}/old/*.deb ${folder}/earlier.deb`);
+
+    assert.deepEqual(await factsOf("upgrade_open_service"), [
+      "upgrade: open, restarted, 200",
+      "next upgrade: open, restarted, 200",
+      "removed and installed again: open, 200",
+      "the config file is unchanged, and the store has mode 664",
+      "refused settings: warning, 200",
+      "with tokens: 401",
+    ]);
+  });
+
   // This takes up to a minute of real time, because it waits for cron.
   it("serves a public status page by the production guide, and restores it", { skip: needsRight(machine, "/srv", "true") }, async () => {
     const guide = "docs/operations/production.md";
     const save = (name, text) => writeFile(join(folder, "production", name), text);
     await mkdir(join(folder, "production"));
     for (const file of ["go_to_production.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
-    for (const name of ["install", "tokens", "configure", "login", "certificate", "nginx", "backup", "restore", "adopt"])
+    for (const name of ["install", "configure", "login", "certificate", "nginx", "backup", "restore", "adopt"])
       await save(name, namedBlock(guide, name));
     for (const name of ["check", "access", "schedule", "site", "retire"]) await save(name, namedBlock("docs/guides/status-page.md", name));
     await save("doctor", `${namedBlock(guide, "doctor").trim()} --ca /etc/ssl/streamld/fullchain.pem`);
@@ -69,6 +105,7 @@ describe("the Debian package", () => {
     const facts = await runOk(machine, folder, "/srv/go_to_production.sh");
 
     assert.deepEqual(facts.trim().split("\n"), [
+      "a visitor before the gateway is configured: 401",
       "front page before the status page: streamld",
       "the application publishes: 201",
       "north reads orders.north: 200 https://app.example",

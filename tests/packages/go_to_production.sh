@@ -36,9 +36,9 @@ sign_token() {
     echo "$signed.$(printf %s "$signed" | openssl dgst -sha256 -binary -hmac "$(</etc/streamld/jwt.key)" | base64url)"
 }
 
-run install tokens
-streamld token make --subscribe 'status.*' | tee /etc/streamld/user.token >>/etc/streamld/tokens
-run configure login certificate nginx
+run install certificate nginx
+echo "a visitor before the gateway is configured: $(status /streams)"
+run configure login
 echo "front page before the status page: $(title https://events.example/)"
 echo "the application publishes: $(status /streams/orders.north/events --oauth2-bearer "$(token app)" --json 1)"
 for user in north south; do
@@ -61,7 +61,7 @@ echo "retired: $(visit '/streams/status.checks/events?last=1' | grep -o '"delete
 echo "visitor publishes: $(status /streams/status.checks/events --json 1)"
 echo "visitor reads another stream: $(status /streams/orders.north/events)"
 for path in /metrics //metrics /%6detrics /a/../metrics; do
-    echo "$path for a user: $(status "$path" --oauth2-bearer "$(token user)")"
+    echo "$path for a user: $(status "$path" --oauth2-bearer "$(sign_token north)")"
 done
 echo "metrics for a visitor: $(status /metrics)"
 echo "metrics for the operator: $(status /metrics --oauth2-bearer "$(token admin)")"

@@ -15,9 +15,11 @@ ip link set lo up
 # Runs commands of the manual in the folder with that package, and agrees when asked.
 run() { (cd "$2" && bash -euo pipefail "../$1" <<<y >&2); }
 
-publish() { curl -fsS -o /dev/null --json "$1" http://127.0.0.1:8080/streams/orders/events; }
+request() { curl -fsS --oauth2-bearer "$token" "$@"; }
+publish() { request -o /dev/null --json "$1" http://127.0.0.1:8080/streams/orders/events; }
 
 run install old
+token=$(cut -d' ' -f1 /etc/streamld/admin.token)
 publish '"installed"'
 # Somebody else of the group.
 setpriv --reuid nobody --regid streamld --clear-groups sqlite3 -cmd '.timeout 5000' /var/lib/streamld/streamld.db \
@@ -39,7 +41,7 @@ dpkg --remove streamld >&2
 systemctl is-active streamld && exit 1
 run install new
 publish '"installed again"'
-curl -fsS 'http://127.0.0.1:8080/streams/orders/events?after=0'
+request 'http://127.0.0.1:8080/streams/orders/events?after=0'
 
 dpkg --purge streamld >&2
 [[ ! -e /etc/streamld && -s /var/lib/streamld/streamld.db ]]

@@ -20,6 +20,12 @@ ENDING = r"""
 .I /etc/streamld/streamld.conf
 The config file of the systemd service.
 .TP
+.I /etc/streamld/tokens
+The tokens that the service accepts.
+.TP
+.I /etc/streamld/admin.token
+The administrator's token, which only root can read. Commands take it with \-\-token\-file.
+.TP
 .I /var/lib/streamld/
 The directory of the SQLite store. Members of the group streamld can publish to the store with SQL.
 .TP
