@@ -33,7 +33,7 @@ const kinds = {
 
 describe("doctor, through an nginx that", { concurrency: true }, () => {
   // A stream is watched for as long as a gateway may be silent.
-  const gateway = sharedGateway({ args: ["--heartbeat", "3s"] });
+  const gateway = sharedGateway({ args: ["--heartbeat", "3s", "--insecure-open"] });
 
   for (const [name, { server, location, faults }] of Object.entries(kinds)) {
     test(name, async (t) => {
@@ -156,7 +156,7 @@ describe("doctor, on outages", { concurrency: 2 }, () => {
   }
 
   test("reports an error status, and a response without CORS headers", async (t) => {
-    const gateway = await startGateway(t, { args: ["--heartbeat", "1s"] });
+    const gateway = await startGateway(t, { args: ["--heartbeat", "1s", "--insecure-open"] });
     const plain = await plainNginx(t, gateway);
     const withoutCors = await shippedNginx(t, [gateway], { changes: [["add_header Access-Control", "#"]] });
     assert.match(outageIn(await examine(plain.base)).text, /while the gateway is stopped/);

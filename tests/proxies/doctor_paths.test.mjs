@@ -47,7 +47,8 @@ async function examine(url, check) {
   return finding;
 }
 
-const args = ["--heartbeat", "1s"]; // The idle check takes longer than a heartbeat.
+// The idle check takes longer than a heartbeat.
+const args = ["--heartbeat", "1s", "--insecure-open"];
 const caddyRewrite = (pattern) => `@gateway path_regexp rest ${pattern}\nrewrite @gateway {re.rest.1}\nreverse_proxy 127.0.0.1:8080`;
 
 // The program, the path prefix, a broken configuration, and the finding. If the fix removes a line, what remains.

@@ -21,9 +21,9 @@ const timeout_s = 26;
 const idle_ms = 36_000;
 
 describe("an idle stream outlives the proxy's time-out", { concurrency: true }, () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ args: ["--insecure-open"] });
   // One that says nothing: whoever reads from it is cut, which shows that the time-outs are in force.
-  const silent = sharedGateway({ args: ["--heartbeat", "5m"] });
+  const silent = sharedGateway({ args: ["--heartbeat", "5m", "--insecure-open"] });
 
   const plainTimeout = `${proxies.websocketLines} proxy_read_timeout ${timeout_s}s;`;
   const haproxyTimeouts = [

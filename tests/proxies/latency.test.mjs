@@ -70,7 +70,7 @@ async function assertSoon(t, what, measure, most) {
 }
 
 describe("through a proxy", () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ args: ["--insecure-open"] });
 
   const kinds = {
     "nginx with nothing but proxy_pass": (t) => proxies.plainNginx(t, gateway),

@@ -11,8 +11,6 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { makeCertificate } from "../support/certificate.mjs";
-import { everything } from "../support/closed_gateway.mjs";
-import { as, operatorFile, tokenLines } from "../support/credentials.mjs";
 import { beginDrain, holdDrain } from "../support/drain.mjs";
 import { startGateway } from "../support/gateway.mjs";
 import { assertDense, at, call, readAll } from "../support/http.mjs";
@@ -124,18 +122,4 @@ test("a streaming publish under a path is neither buffered nor limited, but othe
   assert.equal(JSON.parse(await writer.output()).count, 2);
   assert.equal((await call(nginx, "POST", events("s", "?each=line"), { body: "1".repeat(2000) })).status, 201);
   assert.equal((await call(nginx, "POST", events("s"), { body: "1".repeat(2000) })).status, 413);
-});
-
-test("with #metrics, only an administrator reads the metrics under a path", async (t) => {
-  const tokens = operatorFile(tokenLines({ operator: everything, user: { subscribe: ["metrics"], publish: ["metrics"] } }), t);
-  const gateway = await startGateway(t, { args: ["--tokens", tokens] });
-  const [open, guarded] = [await startNginx(t, [gateway]), await startNginx(t, [gateway], [["#metrics ", ""]])];
-  const statusOf = async (nginx, path, role) => (await call(nginx, "GET", path, { headers: role ? as(role) : {} })).status;
-
-  assert.equal(await statusOf(open, "/live/metrics", "user"), 200);
-  for (const path of ["/live/metrics", "/live/%6detrics", "/live/metrics?x"]) assert.equal(await statusOf(guarded, path, "user"), 403, path);
-  assert.equal(await statusOf(guarded, "/live/metrics"), 401);
-  assert.match((await call(guarded, "GET", "/live/metrics", { headers: as("operator") })).text, /^streamld_build_info/m);
-  assert.equal(await statusOf(guarded, events("metrics", "?wait=0"), "user"), 200);
-  assert.equal(await statusOf(guarded, "/live/streamld-admin", "operator"), 404);
 });

@@ -62,7 +62,7 @@ async function readThrough(t, gateway, proxy, disconnects, trouble = async () =>
 
 describe("new EventSource(url), unmodified", { concurrency: true }, () => {
   test("behind an nginx with nothing but proxy_pass", async (t) => {
-    const gateway = await startGateway(t);
+    const gateway = await startGateway(t, { args: ["--insecure-open"] });
     const nginx = await plainNginx(t, gateway);
 
     await readThrough(t, gateway, nginx, 200);

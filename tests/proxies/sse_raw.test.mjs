@@ -14,7 +14,7 @@ import { openSse } from "../support/sse.mjs";
 
 for (const [name, start] of Object.entries({ plain: plainNginx, shipped: (t, gateway) => shippedNginx(t, [gateway]) })) {
   test(`behind ${name} nginx, only a complete stream ends normally`, async (t) => {
-    const gateway = await startGateway(t);
+    const gateway = await startGateway(t, { args: ["--insecure-open"] });
     const proxy = await start(t, gateway);
     for (const [stream, end, expected] of [
       ["closed", () => call(gateway, "POST", at("closed", "/events?close=true")), "end"],

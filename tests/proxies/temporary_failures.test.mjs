@@ -53,7 +53,7 @@ async function requestMany(t, proxy) {
 for (const [name, start] of Object.entries(proxies)) {
   describe(`behind ${name}`, () => {
     test("a full gateway does not stop EventSource, and stays in use", async (t) => {
-      const gateway = await startGateway(t, { args: ["--shards", "1", "--max-connections", "1"] });
+      const gateway = await startGateway(t, { args: ["--shards", "1", "--max-connections", "1", "--insecure-open"] });
       const occupant = await openSse(gateway, path);
       await occupant.named("position");
       const proxy = await start(t, gateway);
@@ -66,7 +66,7 @@ for (const [name, start] of Object.entries(proxies)) {
     });
 
     test("a gateway that is shutting down does not stop EventSource", async (t) => {
-      const gateway = await startGateway(t, { args: unhurriedDrain });
+      const gateway = await startGateway(t, { args: [...unhurriedDrain, "--insecure-open"] });
       const proxy = await start(t, gateway);
       const letGo = await holdDrain(t, gateway);
       await beginDrain(gateway);

@@ -72,7 +72,8 @@ export async function startSite(t, program, layout, upstream, gatewayArgs = []) 
     return runPastedBlock[program](server, block, tls);
   });
   const config = proxy.write("streamld.conf", changed(manualBlock(`gateway-${layout}`), [[name, `localhost:${proxy.port}`]]));
-  const gateway = await startGateway(t, { args: ["--config", config, "--listen", gatewayAddress, ...gatewayArgs] });
+  // These tests are about the proxy, so their clients send no tokens.
+  const gateway = await startGateway(t, { args: ["--config", config, "--listen", gatewayAddress, "--insecure-open", ...gatewayArgs] });
   return whenReady({ proxy, gateway, ca: tls.text, base: new URL(`https://localhost:${proxy.port}${prefix}/`) });
 }
 
