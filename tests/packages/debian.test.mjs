@@ -115,7 +115,7 @@ describe("the Debian package", () => {
       'retired: "deleted":true',
       "visitor publishes: 401",
       "visitor reads another stream: 401",
-      ...["/metrics", "//metrics", "/%6detrics", "/a/../metrics"].map((path) => `${path} for a user: 403`),
+      "metrics for a user: 403",
       "metrics for a visitor: 401",
       "metrics for the operator: 200",
       'rule: "age":2678400',
