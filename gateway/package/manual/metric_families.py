@@ -47,7 +47,7 @@ def request(directory: str, method: str, path: str, body: str | None = None) -> 
 def create_stale_capture(program: str, path: str, environment: dict[str, str]) -> None:
     with closing(sqlite3.connect(path)) as database:
         database.executescript("CREATE TABLE items (id INTEGER PRIMARY KEY)")
-        command = [os.path.abspath(program), "capture", f"sqlite:{path}", "items"]
+        command = [os.path.abspath(program), "capture", f"sqlite:{path}", "items", "--columns", "*"]
         subprocess.run(command, env=environment, check=True, capture_output=True)
         database.executescript("DROP TABLE items")
 

@@ -39,8 +39,8 @@ void take_owner(const std::string& file, const std::string& backup, const std::s
     if (!has_store && ::stat(folder_of_file(store).c_str(), &owner) != 0) return;
     if (::stat(has_store ? store.c_str() : backup.c_str(), &permissions) != 0) return;
     static_cast<void>(::chown(file.c_str(), owner.st_uid, owner.st_gid)); // Only root may.
-    const mode_t mode =
-        permissions.st_mode & (has_store ? 0777U : 0770U); // A new store is private.
+    // A new store gives other users no access, even if the backup does.
+    const mode_t mode = permissions.st_mode & (has_store ? 0777U : 0770U);
     static_cast<void>(::chmod(file.c_str(), mode | S_IRUSR | S_IWUSR));
 }
 
