@@ -85,7 +85,7 @@ def metric_families(program: str) -> list[Family]:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("STREAMLD_")}
     with tempfile.TemporaryDirectory(prefix="streamld-") as directory, socket.socket() as key_server:
         key_server.bind(("127.0.0.1", 0))
-        Path(directory, "tokens").write_text(TOKEN + ' {"publish":["*"],"subscribe":["*"]}')
+        Path(directory, "tokens").write_text(TOKEN + ' {"publish":["*"],"subscribe":["*"],"consumers":["*"]}')
         subprocess.run(CREATE_CERTIFICATE.split(), cwd=directory, check=True, capture_output=True)
         create_stale_capture(program, f"{directory}/streamld.db", environment)
         settings = (word.format(directory=directory, port=key_server.getsockname()[1]) for word in SETTINGS.split())
