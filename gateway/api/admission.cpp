@@ -31,11 +31,18 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
         request.common_headers.push_back(std::move(each));
 }
 
+/// A proxy that names no client can still show that it serves a public name.
+bool seems_forwarded(const net::request& head) {
+    if (net::has_remote_client(head)) return true;
+    const auto host = head.find("X-Forwarded-Host");
+    return host && !head.find("X-Forwarded-For") && !auth::is_local_url(*host);
+}
+
 /// Only an open gateway needs this check: neither a proxy's visitor nor a page under another host
 /// name has a token.
 void require_local_client(const exchange& request) {
     const bool is_allowed = request.shard.settings.is_insecure_open;
-    if (!is_allowed && net::has_remote_client(request.request()))
+    if (!is_allowed && seems_forwarded(request.request()))
         throw problem(
             kind::forbidden,
             concat(

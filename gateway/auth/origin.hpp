@@ -22,7 +22,7 @@ namespace streamld::auth {
 /// The host of a URL or of `host[:port]`, in lower case and without a final dot. Empty if invalid.
 [[nodiscard]] std::string host_name(std::string_view url_or_authority);
 
-/// True if the URL's host is a loopback address, `localhost`, or a name below that one.
+/// True if host_name() is a loopback address, `localhost`, or a name below that one.
 [[nodiscard]] bool is_local_url(std::string_view url);
 
 /// All of it is ASCII.

@@ -50,7 +50,7 @@ void require_no_protected_rows(capture_database& db, const capture_plan& plan) {
         refuse_capture(
             plan.table.name +
             " has row-level security, which does not apply to a stream's readers" + remedy +
-            ", or give each owner a stream with a template such as --stream " +
+            "; if the policies only separate owners, use a template such as --stream " +
             shell_argument(plan.table.plain_name + ".{owner}")
         );
     bool has_capture = false;

@@ -52,6 +52,7 @@ describe("an open gateway", () => {
       { "x-forwarded-for": "::ffff:192.0.2.7" },
       { forwarded: 'for=127.0.0.1, proto=https;For="[2001:db8::7]:4711"' },
       { forwarded: "for=_hidden" },
+      { "x-forwarded-host": "events.example" },
     ]) {
       const answer = await call(gateway, "DELETE", at("orders"), { headers });
       assertProblem(answer, 403, "forbidden", JSON.stringify(headers));
@@ -97,6 +98,8 @@ describe("an open gateway", () => {
       assert.equal((await call(gateway, "GET", "/streams", { headers })).status, 200, client);
     }
     assert.equal((await call(gateway, "GET", "/streams", { headers: { forwarded: 'for="[::1]:4711";proto=http' } })).status, 200);
+    for (const headers of [{ "x-forwarded-host": "localhost:3000" }, { "x-forwarded-host": "shop.test", "x-forwarded-for": "127.0.0.1" }])
+      assert.equal((await call(gateway, "GET", "/streams", { headers })).status, 200);
     assert.equal(await curl("-0", `${gateway.base}/streams`), "200");
     assert.equal(await curl("--unix-socket", gateway.socketPath, "http://localhost/streams"), "200");
   });
@@ -133,6 +136,7 @@ describe("a reload", () => {
     await logs(gateway, /need a restart.*trusted-proxy.*webhooks/);
     reload(`${exposing}tokens = ${tokenFile(t)}\n`);
     await logs(gateway, /need a restart.*trusted-proxy.*tokens.*webhooks/);
+    await logs(gateway, /requires no token until it is restarted/);
     reload(`${exposing}insecure-open = on\n`);
     await logs(gateway, /need a restart.*trusted-proxy.*webhooks.*insecure-open/);
 
