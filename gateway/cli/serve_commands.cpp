@@ -1,6 +1,7 @@
 #include "cli/serve_commands.hpp"
 
 #include "auth/credentials.hpp"
+#include "base/printable.hpp"
 #include "config/config.hpp"
 #include "config/help.hpp"
 #include "http_client/connection.hpp"
@@ -9,6 +10,8 @@
 #include "server/key_fetcher.hpp"
 #include "store/errors.hpp"
 #include "store/maintenance.hpp"
+#include "store/retention_store.hpp"
+#include "store/transfer/carrier.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -124,6 +127,22 @@ int run_serve(const invocation& call) {
     return serve(settings.value, [arguments = call.arguments] { return read_settings(arguments); });
 }
 
+/// Returns a recorded stream of revocations that keeps the gateway from starting because it has no
+/// --revocations, or an empty string; see server/revocation_guard.hpp.
+std::string find_ignored_revocations(const config& settings) {
+    constexpr std::string_view prefix = store::protected_stream_prefix;
+    if (!settings.credentials.has_users() || !settings.credentials.revocations.empty()) return {};
+    try {
+        const auto source = store::open_carrier(settings.store_url, store::carrier_use::reading);
+        for (const auto rows = source->scan(store::export_table::safeguards, ""); rows->next();)
+            if (const std::string_view key = rows->bytes(0); key.starts_with(prefix))
+                return std::string(key.substr(prefix.size()));
+    } catch (const store::error&) {
+        // The gateway would create the store.
+    }
+    return {};
+}
+
 int run_check(const invocation& call) {
     const config_result settings = read_config(call.arguments);
     if (settings.wants_help) return print_help(check_help);
@@ -144,6 +163,12 @@ int run_check(const invocation& call) {
     }
     try {
         store::require_openable(settings.value.store_url);
+        if (const std::string stream = find_ignored_revocations(settings.value); !stream.empty()) {
+            const auth::revocation_problem problem = auth::describe_ignored_revocations(stream);
+            std::cerr << "streamld: " << printable(problem.description) << "; " << problem.remedy
+                      << "\n";
+            return exit_failed;
+        }
         if (!store::needs_migration(settings.value.store_url)) return exit_done;
         std::cerr << "streamld: the store has an older storage format. Make a backup, then run "
                      "`streamld migrate STORE`; see docs/operations/upgrade.md\n";

@@ -62,7 +62,9 @@ bool reloader::take_settings() {
             {{"settings", joined_names(change.need_restart)}}
         );
     if (who_.is_open() && read.value.credentials.are_given())
-        log::write(log::level::error, "auth", "the gateway requires no token until it is restarted");
+        log::write(
+            log::level::error, "auth", "the gateway requires no token until it is restarted"
+        );
     return are_taken;
 }
 

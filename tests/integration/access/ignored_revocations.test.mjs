@@ -56,6 +56,10 @@ describe("a store with revocations", { concurrency: true }, () => {
     const keys = ["--jwt-keys", operatorFile(secret, t)];
 
     await assertRefusesToStart(owner, ...keys);
+    const checked = await runToEnd(["check", "--store", owner.store, ...keys]);
+    assert.equal(checked.code, 1);
+    assert.match(checked.stderr, message);
+    assert.equal((await runToEnd(["check", "--store", owner.store, ...keys, "--revocations", "revocations"])).code, 0);
     await assertRefusesToStart(owner, "--user-header", "X-User", "--trusted-proxy", "127.0.0.1", "--jwt-grant", '{"subscribe":["a"]}');
     if (usesPostgres) await assertRefusesToStart(owner, ...keys, "--read-only");
   });
