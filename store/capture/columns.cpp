@@ -3,7 +3,7 @@
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <sstream>
 #include <strings.h>
 
@@ -155,25 +155,35 @@ void require_explicit_selection(capture_database& db, const capture_plan& plan) 
     if (!plan.sets_conditions) require_no_protected_rows(db, plan);
 }
 
-std::vector<std::string> withdrawn_columns(capture_database& db, const capture_plan& plan) {
+withdrawn_columns find_withdrawn_columns(capture_database& db, const capture_plan& plan) {
     const stream_range streams = plan.streams();
-    std::set<std::string> names;
+    const auto is_published = [&plan](const std::string& name) {
+        return has_name(plan.columns, name) || has_name(plan.address_columns(), name);
+    };
+    std::map<std::string, std::string> names; // The present name of each published column.
+    bool may_be_renamed = false;
     for (const capture_record& record : db.records()) {
         if (!streams.contains(record.stream)) continue;
         for (const std::string& name : record.columns) {
             const auto renamed = record.present_names.find(name);
-            names.insert(renamed == record.present_names.end() ? name : renamed->second);
+            names[name] = renamed == record.present_names.end() ? name : renamed->second;
         }
+        for (const std::string& name : plan.table.columns)
+            may_be_renamed |= !is_published(name) && !has_name(record.all_columns(), name);
     }
     // A legacy capture and an imported stream have no list.
     if (names.empty() && db.inspect_stream(streams).exists)
         for (const std::string& name : published_names(db.newest_row(streams)))
-            names.insert(name);
-    std::erase_if(names, [&plan](const std::string& name) {
-        return !has_name(plan.table.columns, name) || has_name(plan.columns, name) ||
-               has_name(plan.address_columns(), name);
-    });
-    return {names.begin(), names.end()};
+            names[name] = name;
+    withdrawn_columns found;
+    for (const auto& [former, present] : names) {
+        if (is_published(present) || is_published(former)) continue;
+        // An empty name shows that the column was dropped.
+        const bool exists =
+            has_name(plan.table.columns, present) || (may_be_renamed && !present.empty());
+        (exists && plan.sets_columns ? found.hidden : found.vanished).push_back(former);
+    }
+    return found;
 }
 
 } // namespace streamld::store

@@ -32,8 +32,13 @@ legacy_columns(capture_database& db, const capture_record& record, const source_
 /// capture withholds some of the table's rows.
 void require_explicit_selection(capture_database& db, const capture_plan& plan);
 
-/// Returns the table's columns that the streams have published so far, and that the plan omits.
-[[nodiscard]] std::vector<std::string>
-withdrawn_columns(capture_database& db, const capture_plan& plan);
+/// The columns that the streams have published so far, and that a plan omits.
+struct withdrawn_columns {
+    std::vector<std::string> hidden;   // --columns omits them, and the table may still have them.
+    std::vector<std::string> vanished; // A migration has dropped or renamed them.
+};
+
+[[nodiscard]] withdrawn_columns
+find_withdrawn_columns(capture_database& db, const capture_plan& plan);
 
 } // namespace streamld::store

@@ -72,9 +72,8 @@ bool adds_condition(capture_database& db, const capture_plan& plan) {
 
 /// Describes what the plan hides and earlier events can contain, or returns an empty string.
 std::string find_withdrawn_data(capture_database& db, const capture_plan& plan) {
-    if (plan.sets_columns)
-        if (const auto columns = withdrawn_columns(db, plan); !columns.empty())
-            return (columns.size() == 1 ? "the column " : "the columns ") + selection_of(columns);
+    if (const auto columns = find_withdrawn_columns(db, plan).hidden; !columns.empty())
+        return (columns.size() == 1 ? "the column " : "the columns ") + selection_of(columns);
     return adds_condition(db, plan) ? "rows that fail the new conditions" : "";
 }
 

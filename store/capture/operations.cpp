@@ -1,5 +1,6 @@
 #include "store/capture/operations.hpp"
 
+#include "store/capture/columns.hpp"
 #include "store/capture/history.hpp"
 #include "store/capture/load_lease.hpp"
 #include "store/capture/planner.hpp"
@@ -117,6 +118,13 @@ plan_and_install(capture_database& db, const std::string& url, const capture_req
         );
     capture_report report = describe_plan(db, plan);
     report.drops_history = must_drop_history(db, plan, request);
+    if (!report.drops_history && request.history == history_choice::automatic)
+        for (const std::string& column : find_withdrawn_columns(db, plan).vanished)
+            report.warnings.push_back(
+                "the published column '" + column +
+                "' was dropped or renamed, and earlier events still contain it; --columns "
+                "publishes a new name, and --drop-history deletes those events"
+            );
     if (request.is_dry_run) {
         plan.drops_history = report.drops_history;
         plan.moves = false; // In another database, the other table may be the right one.

@@ -138,10 +138,20 @@ describe("the earlier events of a capture", () => {
     await saveOffset(gateway, "dropped", "mailer", 1);
     await sql(withoutEmail("dropped"));
 
-    await capture("dropped", ...narrow, "--print");
+    assert.match((await attempt("dropped", ...narrow, "--print")).stderr, /'email' was dropped or renamed, and earlier events still contain it/);
     await assertKeeps("dropped", ...narrow);
 
     assert.deepEqual([await rowsOf("dropped"), await hasEmail("dropped")], [[ann, bob], true]);
+  });
+
+  test("are dropped if a published column is renamed while the capture is removed, and then omitted", async () => {
+    await captured("disguised");
+    await capture("disguised", "--remove");
+    await sql("ALTER TABLE disguised RENAME email TO contact");
+
+    await capture("disguised", ...narrow);
+
+    await unreadable("disguised");
   });
 
   test("need no choice if the column of a condition or of a template was renamed", async () => {
