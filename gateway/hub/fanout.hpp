@@ -8,7 +8,6 @@
 #include "base/name_set.hpp"
 #include "encoding/frame.hpp"
 #include "hub/capture_registry.hpp"
-#include "hub/conflated_patterns.hpp"
 #include "hub/name_map.hpp"
 #include "hub/stream/commit_encoder.hpp"
 #include "store/engine.hpp"
@@ -65,8 +64,6 @@ public:
 
     [[nodiscard]] capture_registry& captures() noexcept { return captures_; }
 
-    [[nodiscard]] conflated_patterns& conflated() noexcept { return conflated_; }
-
     /// The streams that a mirror reports as stale; never null. All shards see a change at once.
     [[nodiscard]] name_set_ptr stale_copies();
     void set_stale_copies(std::vector<std::string> patterns);
@@ -85,7 +82,6 @@ private:
     void wake_feeds(std::span<const Change> changes);
 
     capture_registry captures_;
-    conflated_patterns conflated_;
     std::atomic<bool> has_memory_limit_{false};
     std::mutex mutex_; // Guards the members below. It is not held during encoding.
     name_map<followed_stream> followed_;

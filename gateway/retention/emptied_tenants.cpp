@@ -10,7 +10,7 @@ namespace streamld::retention {
 
 namespace {
 
-// Connected readers, mirrors and a reader that reconnects receive the tombstones in this time.
+// Other gateways, mirrors and a reader that reconnects receive the tombstones in this time.
 constexpr std::int64_t emptied_delay_ms = 10'000;
 constexpr std::int64_t held_recheck_max_ms = 3'600'000;
 // Most tables have an old row, so a search starts with a short page, and is cheap to repeat.
@@ -72,7 +72,7 @@ emptied_tenants::examine(std::span<surveyed_stream> streams, std::int64_t now) {
     for (auto& [prefix, due] : due_by_prefix) {
         co_await search(due, now);
         std::erase_if(due, [](const findings* found) { return found->emptied_through == 0; });
-        if (!due.empty()) co_await guard_consumers(prefix, std::move(due), now);
+        if (!due.empty()) co_await guard_readers(prefix, std::move(due), now);
     }
 }
 
@@ -108,9 +108,7 @@ void emptied_tenants::take_page(
     using stop = emptiness_scan::stop;
     const store::stream_info& stream = found.info;
     tenant& known = tenants_.at(stream.stream);
-    const std::int64_t delay =
-        emptied_delay_ms + readers_.conflated().longest_interval(stream.stream).count();
-    const stop reason = known.scan.advance(page, now - delay, is_full);
+    const stop reason = known.scan.advance(page, now - emptied_delay_ms, is_full);
     if (reason == stop::limit) {
         found.tenant_check_at = known.check_at = now;
         return;
@@ -118,7 +116,8 @@ void emptied_tenants::take_page(
     known.scan.events_read = std::min(known.scan.events_read, first_lifetimes_page);
     known.check_at = never;
     if (reason == stop::young_event)
-        known.check_at = std::clamp(last_event_end(stream) + delay, now + 1000, now + delay);
+        known.check_at = std::clamp(last_event_end(stream), now + 1000 - emptied_delay_ms, now) +
+                         emptied_delay_ms;
     if (known.scan.empty_at > stream.bounds.horizon) {
         found.emptied_through = known.scan.empty_at;
         known.check_at = std::min(known.check_at, now + emptied_delay_ms); // The write can fail.
@@ -128,8 +127,9 @@ void emptied_tenants::take_page(
         tenants_.erase(stream.stream);
 }
 
-/// No rule has asked for this compaction, so it waits for all consumers whatever the rule says.
-boost::asio::awaitable<void> emptied_tenants::guard_consumers(
+/// No rule has asked for this compaction, so it waits for all consumers whatever the rule says, and
+/// for this gateway's subscribers.
+boost::asio::awaitable<void> emptied_tenants::guard_readers(
     std::string prefix, std::vector<findings*> streams, std::int64_t now
 ) {
     std::ranges::sort(streams, {}, [](const findings* found) -> const std::string& {
@@ -137,22 +137,30 @@ boost::asio::awaitable<void> emptied_tenants::guard_consumers(
     });
     std::vector<store::ruled_stream> guarded;
     std::vector<store::stream_info> infos;
+    std::vector<std::string> names;
     for (const findings* found : streams) {
         guarded.push_back({found->info.stream, {.guard_consumers = true}});
         infos.push_back(found->info);
+        names.push_back(found->info.stream);
     }
     const auto states =
         co_await store::retention_store_of(engine_).inspect(std::move(guarded), 0, call_deadline());
+    const auto slowest = co_await find_slowest_(std::move(names));
     // A slow search must not delay the other streams of the batch for long.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
     const auto processed =
         co_await processed_by_patterns(engine_, std::move(prefix), std::move(infos), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
-        const store::offset_t allowed = std::min(states[i].handled_through, processed[i]);
+        auto allowed = std::min({states[i].handled_through, processed[i], slowest[i].offset});
+        if (slowest[i].entry != store::offset_max) {
+            const auto head =
+                co_await head_at_entry(engine_, found.info, slowest[i].entry, deadline);
+            allowed = std::min(allowed, head);
+        }
         if (allowed >= found.emptied_through) continue;
         found.emptied_through = allowed;
-        // Nothing reports a consumer's progress, so the check repeats at growing intervals.
+        // Nothing reports a reader's progress, so the check repeats at growing intervals.
         const std::int64_t age = now - last_event_end(found.info);
         found.tenant_check_at = now + std::clamp(age, emptied_delay_ms, held_recheck_max_ms);
         tenants_.at(found.info.stream).check_at = found.tenant_check_at;

@@ -6,6 +6,7 @@
 // Calls must not overlap, and throw store::error. Single thread.
 
 #include "hub/fanout.hpp"
+#include "retention/slowest_reader.hpp"
 #include "retention/survey.hpp"
 
 #include <map>
@@ -33,6 +34,9 @@ public:
     emptied_tenants(store::engine& engine, fanout& readers) noexcept
         : engine_(engine), readers_(readers) {}
 
+    /// Call this before examine().
+    void watch_readers(slowest_reader_finder finder) { find_slowest_ = std::move(finder); }
+
     /// Returns the prefixes of the templates that are new since the last call. examine() has
     /// ignored their streams so far, so the caller must pass them again.
     [[nodiscard]] std::vector<std::string> notice_templates(std::int64_t now);
@@ -56,10 +60,11 @@ private:
         findings& found, std::span<const store::row_lifetime> page, bool is_full, std::int64_t now
     );
     boost::asio::awaitable<void>
-    guard_consumers(std::string prefix, std::vector<findings*> streams, std::int64_t now);
+    guard_readers(std::string prefix, std::vector<findings*> streams, std::int64_t now);
 
     store::engine& engine_;
     fanout& readers_;
+    slowest_reader_finder find_slowest_;
     std::map<std::string, std::int64_t> noticed_at_; // By the prefix of a template.
     std::map<std::string, tenant> tenants_;
 };

@@ -42,6 +42,9 @@ public:
         std::string protected_stream
     );
 
+    /// Call this before start().
+    void watch_readers(slowest_reader_finder finder) { tenants_.watch_readers(std::move(finder)); }
+
     void start() override;
     void stop() override;
     boost::asio::awaitable<void> join() override;

@@ -2,6 +2,7 @@
 
 #include "base/name_pattern.hpp"
 #include "hub/pattern/past_heads.hpp"
+#include "retention/lookout.hpp"
 #include "store/retention_store.hpp"
 
 #include <algorithm>
@@ -14,7 +15,8 @@ constexpr std::size_t guarded_consumers_page = 1000;
 
 /// Returns the end of the last entry that all consumers of the pattern have processed completely.
 boost::asio::awaitable<journal_position>
-oldest_position(store::engine& engine, std::string pattern, store::deadline_t deadline) {
+oldest_position(store::engine& engine, std::string pattern) {
+    const store::deadline_t deadline = call_deadline();
     journal_position oldest{.place = {store::offset_max}};
     for (std::string from;;) {
         const auto page =
@@ -30,27 +32,26 @@ oldest_position(store::engine& engine, std::string pattern, store::deadline_t de
     }
 }
 
-/// Returns false if the heads could not be lowered to the position of the pattern's consumers.
-boost::asio::awaitable<bool> rewind_to_consumers(
+/// Returns nothing if the time is up.
+boost::asio::awaitable<std::optional<store::verdict>> rewind_in_time(
     store::engine& engine,
-    std::string pattern,
+    journal_position position,
     std::span<store::stream_info> streams,
     store::deadline_t deadline
 ) {
+    hub_limits limits;
+    limits.read_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+        deadline - std::chrono::steady_clock::now()
+    );
+    const search_timer timer(limits);
     try {
-        const journal_position oldest = co_await oldest_position(engine, pattern, deadline);
-        hub_limits limits;
-        limits.read_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-            deadline - std::chrono::steady_clock::now()
-        );
-        const search_timer timer(limits);
         const store::verdict verdict =
-            co_await rewind_heads(engine, limits, oldest, streams, timer);
-        co_return verdict == store::verdict::resolvable;
+            co_await rewind_heads(engine, limits, position, streams, timer);
+        co_return verdict;
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::busy) throw;
     }
-    co_return false;
+    co_return std::nullopt;
 }
 
 } // namespace
@@ -63,7 +64,7 @@ boost::asio::awaitable<std::vector<store::offset_t>> processed_by_patterns(
 ) {
     std::vector<store::offset_t> processed(streams.size(), store::offset_max);
     const auto patterns =
-        co_await store::retention_store_of(engine).consumed_patterns(prefix, deadline);
+        co_await store::retention_store_of(engine).consumed_patterns(prefix, call_deadline());
     for (const std::string& pattern : patterns) {
         std::vector<store::stream_info> matching;
         std::vector<std::size_t> indexes;
@@ -73,13 +74,27 @@ boost::asio::awaitable<std::vector<store::offset_t>> processed_by_patterns(
             indexes.push_back(i);
         }
         if (matching.empty()) continue;
-        const bool is_known = co_await rewind_to_consumers(engine, pattern, matching, deadline);
+        std::optional<store::verdict> verdict;
+        if (std::chrono::steady_clock::now() < deadline) {
+            const journal_position oldest = co_await oldest_position(engine, pattern);
+            verdict = co_await rewind_in_time(engine, oldest, matching, deadline);
+        }
+        const bool is_known = verdict == store::verdict::resolvable;
         for (std::size_t i = 0; i < matching.size(); ++i) {
             store::offset_t& lowest = processed[indexes[i]];
             lowest = std::min(lowest, is_known ? matching[i].bounds.head : 0);
         }
     }
     co_return processed;
+}
+
+boost::asio::awaitable<store::offset_t> head_at_entry(
+    store::engine& engine, store::stream_info stream, std::int64_t entry, store::deadline_t deadline
+) {
+    const journal_position position{.place = {entry}};
+    const std::span<store::stream_info> streams(&stream, 1);
+    const auto verdict = co_await rewind_in_time(engine, position, streams, deadline);
+    co_return verdict ? stream.bounds.head : 0;
 }
 
 } // namespace streamld::retention

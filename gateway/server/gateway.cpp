@@ -101,9 +101,12 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     list.add<retention::expirer>(
         writer_until_exit, loop, engine, leases, rules_, settings.retention.abandon_timeout
     );
-    list.add<retention::keeper>(
+    auto& keeper = list.add<retention::keeper>(
         writer, loop, engine, fanout_, rules_, leases, settings.credentials.revocations
     );
+    keeper.watch_readers([this](std::vector<std::string> names) {
+        return services_.find_slowest_readers(std::move(names));
+    });
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<threaded_service<journal_follower&>>(until_exit, services_.journal);
     list.add<health_monitor>({}, loop, *store::health_of(engine));

@@ -113,4 +113,41 @@ boost::asio::awaitable<std::vector<listed_reader>> live_readers::list(reader_que
     }
 }
 
+void live_readers::entry::lower(
+    std::span<const std::string> names, std::span<retention::slowest_reader> slowest
+) const {
+    if (reader_.lag() == 0) return;
+    const std::int64_t cursor = reader_.place().cursor;
+    if (!reader_.is_pattern()) {
+        const auto name = std::ranges::lower_bound(names, reader_.name());
+        if (name == names.end() || *name != reader_.name()) return;
+        store::offset_t& offset = slowest[static_cast<std::size_t>(name - names.begin())].offset;
+        offset = std::min(offset, cursor);
+        return;
+    }
+    const bool is_inside = reader_.range_position().second != store::offset_max;
+    const std::int64_t complete =
+        is_inside ? std::min(cursor, reader_.range_position().first - 1) : cursor;
+    for (std::size_t i = 0; i < names.size(); ++i)
+        if (complete < slowest[i].entry && covers(reader_.name(), names[i]) &&
+            (!who_.token || auth::decide(who_.token.get(), auth::right::subscribe, names[i]) ==
+                                auth::decision::allowed))
+            slowest[i].entry = std::max<std::int64_t>(complete, 0);
+}
+
+boost::asio::awaitable<void> live_readers::find_slowest(
+    std::span<const std::string> names, std::span<retention::slowest_reader> slowest
+) const {
+    const auto here = co_await boost::asio::this_coro::executor;
+    for (std::uint64_t after = 0;;) {
+        auto at = entries_.upper_bound(after);
+        for (int looks = 0; looks < looks_a_step && at != entries_.end(); ++looks, ++at) {
+            after = at->number_;
+            at->lower(names, slowest);
+        }
+        if (at == entries_.end()) co_return;
+        co_await boost::asio::post(here, boost::asio::use_awaitable);
+    }
+}
+
 } // namespace streamld::api

@@ -6,6 +6,7 @@
 #include "api/services/client_log.hpp"
 #include "auth/grant.hpp"
 #include "hub/subscription.hpp"
+#include "retention/slowest_reader.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/intrusive/set.hpp>
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <ctime>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -63,6 +65,8 @@ public:
         [[nodiscard]] bool matches_search(const reader_query& asked) const;
         [[nodiscard]] bool shows_consumer(const auth::grant* asker) const;
         [[nodiscard]] std::string to_json(const auth::grant* asker) const;
+        void lower(std::span<const std::string> names, std::span<retention::slowest_reader> slowest)
+            const;
 
         const std::uint64_t number_;
         const std::time_t since_;
@@ -73,6 +77,12 @@ public:
 
     /// The oldest first. Others get their turn in between. On the shard's loop.
     boost::asio::awaitable<std::vector<listed_reader>> list(reader_query asked) const;
+
+    /// Lowers each element of `slowest` to the positions of that stream's readers. The names must
+    /// be sorted, and both arguments must outlive the call. On the shard's loop.
+    boost::asio::awaitable<void> find_slowest(
+        std::span<const std::string> names, std::span<retention::slowest_reader> slowest
+    ) const;
 
 private:
     struct number_of {

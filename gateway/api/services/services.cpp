@@ -59,4 +59,17 @@ boost::asio::awaitable<std::vector<listed_reader>> shared_services::list_readers
     co_return all;
 }
 
+boost::asio::awaitable<std::vector<retention::slowest_reader>>
+shared_services::find_slowest_readers(std::vector<std::string> names) const {
+    std::vector<retention::slowest_reader> slowest(names.size());
+    for (shard_services* shard : shards) {
+        // A shard's loop ends during the drain, and its readers may be about to reconnect.
+        if (is_draining)
+            co_return std::vector(names.size(), retention::slowest_reader{.offset = 0});
+        auto search = shard->readers.find_slowest(names, slowest);
+        co_await co_spawn(shard->turn.loop(), std::move(search), boost::asio::use_awaitable);
+    }
+    co_return slowest;
+}
+
 } // namespace streamld::api

@@ -79,6 +79,10 @@ struct shared_services {
     [[nodiscard]] boost::asio::awaitable<std::size_t> count_readers(std::string stream) const;
     [[nodiscard]] boost::asio::awaitable<std::vector<listed_reader>> list_readers(reader_query query
     ) const;
+
+    /// A retention::slowest_reader_finder. Main thread.
+    [[nodiscard]] boost::asio::awaitable<std::vector<retention::slowest_reader>>
+    find_slowest_readers(std::vector<std::string> names) const;
 };
 
 /// One per shard. Only the shard's thread can use it.

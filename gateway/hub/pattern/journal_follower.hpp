@@ -42,9 +42,6 @@ public:
     };
 
     journal_follower(store::engine& engine, fanout& changes);
-
-    [[nodiscard]] conflated_patterns& conflated() noexcept { return fanout_.conflated(); }
-
     ~journal_follower();
 
     /// The body of the follower's thread. A test can poll loop() instead.

@@ -38,18 +38,15 @@ feed_ptr pattern_feeds::attach(const feed_key& key) {
         follower_.follow(key.pattern, {shard_});
     }
     const auto start_round = [&ticking = *feed] { ticking.notify_all(); };
-    if (key.view.is_conflated()) {
+    if (key.view.is_conflated())
         feed->timer = std::make_shared<conflation_timer>(
             hub_.shard_turn().loop(), key.view.conflate, start_round
         );
-        follower_.conflated().add(key.pattern.text, key.view.conflate);
-    }
     return feed;
 }
 
 void pattern_feeds::detach(pattern_feed* feed) noexcept {
     const std::unique_ptr<pattern_feed> owned{feed};
-    if (feed->timer) follower_.conflated().remove(feed->key.pattern.text, feed->key.view.conflate);
     const auto group = groups_.find(feed->key.pattern);
     std::erase(group->second, feed);
     if (group->second.empty()) {

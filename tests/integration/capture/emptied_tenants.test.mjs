@@ -6,6 +6,8 @@
 // The delay depends on the times of events, which the test clock cannot advance, so all cases wait concurrently.
 
 import assert from "node:assert/strict";
+import { get } from "node:http";
+import { createInterface } from "node:readline";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { captureTools, tableFrom } from "../../support/capture.mjs";
@@ -145,6 +147,29 @@ describe("a tenant's stream", { concurrency: true }, () => {
     await hides(gateway, "slow.b", "passing");
     assert.equal((await receive(reader, 1))[0].deleted, true);
   });
+
+  for (const [table, path] of [
+    ["stalled", "/events?match=stalled.*&after=0"],
+    ["blocked", at("blocked.a", "/events?after=0")],
+  ])
+    test(`waits for a subscriber that has stopped reading: ${path}`, async (t) => {
+      const { sql, afterDelay } = await notes(gateway, table);
+      const response = await new Promise((resolve) => get(gateway.base + path, { headers: { accept: "text/event-stream" } }, resolve));
+      t.after(() => response.destroy());
+      const filler = usesPostgres ? "repeat('x', 500000)" : "printf('%.500000c', 'x')";
+      await sql(`${numbers(40)} INSERT INTO ${table} SELECT i + 1, 'a', ${filler} FROM n; INSERT INTO ${table} VALUES (100, 'a', 'last')`);
+      await sql(`DELETE FROM ${table}`);
+
+      await afterDelay();
+
+      let events = 0;
+      for await (const line of createInterface(response)) {
+        assert.notEqual(line, "event: gap");
+        if (line.includes(`"${table}.a"`) && line.includes('"ReplicationFrame"') && ++events === 84) break;
+      }
+      assert.equal(events, 84);
+      await until(async () => (await streamInfo(gateway, `${table}.a`)).count === 0, "the compaction");
+    });
 
   test("is compacted among thousands of events and of tenants", async () => {
     const { sql } = await notes(gateway, "large");
