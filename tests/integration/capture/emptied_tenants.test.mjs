@@ -149,25 +149,24 @@ describe("a tenant's stream", { concurrency: true }, () => {
   });
 
   for (const [table, path] of [
-    ["stalled", "/events?match=stalled.*&after=0"],
+    ["stalled", "/events?match=stalled.a*&after=0"],
     ["blocked", at("blocked.a", "/events?after=0")],
   ])
     test(`waits for a subscriber that has stopped reading: ${path}`, async (t) => {
       const { sql, afterDelay } = await notes(gateway, table);
       const response = await new Promise((resolve) => get(gateway.base + path, { headers: { accept: "text/event-stream" } }, resolve));
       t.after(() => response.destroy());
-      const filler = usesPostgres ? "repeat('x', 500000)" : "printf('%.500000c', 'x')";
-      await sql(`${numbers(40)} INSERT INTO ${table} SELECT i + 1, 'a', ${filler} FROM n; INSERT INTO ${table} VALUES (100, 'a', 'last')`);
-      await sql(`DELETE FROM ${table}`);
+      for (let i = 0; i < 40; i += 1) await publish(gateway, `${table}.a`, JSON.stringify("x".repeat(250_000)));
+      await sql(`INSERT INTO ${table} VALUES (2, 'a', 'last'); DELETE FROM ${table}`);
 
       await afterDelay();
 
       let events = 0;
       for await (const line of createInterface(response)) {
         assert.notEqual(line, "event: gap");
-        if (line.includes(`"${table}.a"`) && line.includes('"ReplicationFrame"') && ++events === 84) break;
+        if (line.includes(`"${table}.a"`) && line.includes('"ReplicationFrame"') && ++events === 44) break;
       }
-      assert.equal(events, 84);
+      assert.equal(events, 44);
       await until(async () => (await streamInfo(gateway, `${table}.a`)).count === 0, "the compaction");
     });
 
