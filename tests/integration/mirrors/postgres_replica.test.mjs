@@ -271,7 +271,8 @@ describe("a read replica", () => {
   });
 
   test("has attempted no write so far", () => {
-    assert.doesNotMatch(standby.log, /ERROR/);
+    // The primary's pruning can cancel a read at any time, and the gateway repeats it.
+    assert.doesNotMatch(standby.log, /ERROR(?!: +canceling statement due to conflict with recovery)/);
     assert.doesNotMatch(replica.stderr, /\berror\b/);
   });
 
