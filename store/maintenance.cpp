@@ -87,7 +87,7 @@ restore_report restore(const std::string& url, const std::string& backup, restor
         throw error(
             errc::foreign,
             "to restore a Postgres store, run: pg_restore --clean --if-exists --dbname='" +
-                url_to_type(url) + "' '" + backup + "'; then run: streamld restore STORE"
+                url_to_type(url) + "' '" + backup + "'"
         );
     verify_options quick;
     quick.is_quick = true;
@@ -116,6 +116,12 @@ std::int64_t renew_epochs(const std::string& url) {
     return sqlite::renew_epochs_of(sqlite_path(url));
 }
 
+void keep_epochs(const std::string& url) {
+    require_store_url(url);
+    if (is_postgres_url(url)) return postgres::keep_epochs(url, postgres_options().start_patience);
+    sqlite::keep_epochs_of(sqlite_path(url));
+}
+
 std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
     require_store_url(url);
     if (is_postgres_url(url)) return postgres::open_carrier(url, use);
@@ -132,10 +138,12 @@ export_store(const std::string& url, std::ostream& to, const export_options& opt
     throw sqlite::fault_at(sqlite_path(url), fault);
 }
 
-move_report import_store(std::istream& from, const std::string& url, const job_watch& watch) try {
+move_report import_store(
+    std::istream& from, const std::string& url, const job_watch& watch, epoch_policy epochs
+) try {
     export_reader reader(from); // Refuses what is no export, before a store is made for it.
     const auto to = open_carrier(url, carrier_use::writing);
-    return import_streams(reader, *to, watch);
+    return import_streams(reader, *to, watch, epochs);
 
 } catch (const sqlite::storage_fault& fault) {
 

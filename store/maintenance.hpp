@@ -60,9 +60,12 @@ struct restore_report {
 restore_report
 restore(const std::string& url, const std::string& backup, restore_options options = {});
 
-/// For a store that was put back to an earlier state by other means (a copied file, pg_restore, a
-/// point-in-time recovery): gives each stream its new epoch. Returns how many streams there are.
+/// Gives each stream a new epoch, after a restore that an engine cannot detect, such as that of a
+/// disk's snapshot. Returns the number of streams.
 std::int64_t renew_epochs(const std::string& url);
+
+/// Declares that a copied store has every event, so that the next engine keeps its epochs.
+void keep_epochs(const std::string& url);
 
 struct export_options {
     std::string prefix; // Only streams whose names begin with it.
@@ -80,7 +83,12 @@ export_store(const std::string& url, std::ostream& to, const export_options& opt
 /// of a newer export adds what is new. errc::precondition where a stream has other events there.
 /// Running gateways deliver the events like all others. The watch hears of events.
 /// A large import needs a temporary file in TMPDIR or /var/tmp. The store is never migrated.
-move_report import_store(std::istream& from, const std::string& url, const job_watch& watch = {});
+move_report import_store(
+    std::istream& from,
+    const std::string& url,
+    const job_watch& watch = {},
+    epoch_policy epochs = epoch_policy::renew
+);
 
 enum class carrier_use;
 

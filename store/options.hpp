@@ -33,6 +33,8 @@ struct open_options {
     bool may_migrate = true;
     job_watch migration_watch;                    // See migrate() in maintenance.hpp.
     std::chrono::milliseconds fast_commit_max{1}; // Has no effect.
+    // False leaves it to the next program to detect an earlier restore, and writes no marker.
+    bool checks_restore_marker = true;
 };
 
 } // namespace streamld::store

@@ -30,7 +30,7 @@ struct retention_rule {
     std::optional<std::int64_t> bytes;         // Of the payloads that are kept.
     std::optional<std::int64_t> expire_after;  // Seconds without an event: the stream is deleted.
     std::optional<std::int64_t> expire_at;     // Milliseconds since 1970: it is deleted then.
-    bool guard_consumers = false;              // Nothing goes that a consumer has not handled.
+    bool guard_consumers = true;               // Keeps what a consumer has not processed.
     bool keep_latest = false;                  // Trims keep the newest event of each key.
     bool keep_from_snapshot = false;           // Trims stop before the newest snapshot.
     std::optional<std::int64_t> tombstone_age; // Seconds; see trim_request::tombstone_age.

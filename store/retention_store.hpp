@@ -30,14 +30,22 @@ struct retention_state {
     offset_t old_through = 0;              // The events up to here exceed the age limit.
     std::int64_t next_event_at = 0;        // The time of the event after old_through, if any.
     offset_t handled_through = offset_max; // The lowest saved offset.
+    std::string slowest_consumer = {};     // The consumer that has saved it.
+    bool has_pattern_consumers = false;    // In the whole store.
     offset_t before_snapshot = offset_max; // The event before the newest snapshot.
     offset_t tombstone = offset_max;       // The oldest tombstone that has not been purged.
     std::int64_t tombstone_at = 0;
     std::int64_t occupied_at = 0; // When a connection was last known to hold a key.
     bool is_protected = false;    // See retention_store::protect().
+    bool is_captured = false;     // Set only if may_delete_rows(). It implies keep_latest.
     // A capture would restore the stream after a deletion. Set only if may_have_expired().
     bool is_needed_by_capture = false;
 };
+
+[[nodiscard]] inline bool may_delete_rows(const retention_rule& rule) noexcept {
+    return !rule.keep_latest &&
+           (rule.count || rule.age || rule.bytes || rule.expire_after || rule.expire_at);
+}
 
 /// Lets inspect() skip the search for captured rows in the streams that are still in use.
 [[nodiscard]] inline bool
@@ -98,6 +106,7 @@ struct leader_claim {
     std::string group; // Each group has its own leader.
     std::string owner;
     std::chrono::milliseconds duration{0}; // Less than ten seconds. Zero releases the lease.
+    std::string report = {};               // See retention_store::leader_reports().
 };
 
 /// Each batch operation returns one element for each element of its argument, in the same order.
@@ -116,9 +125,14 @@ public:
     virtual boost::asio::awaitable<lifetime_lists>
     read_lifetimes(std::vector<lifetime_request> ranges, deadline_t deadline) = 0;
 
-    /// Returns up to 1,000 patterns that have a consumer and can match a name with this prefix.
-    virtual boost::asio::awaitable<std::vector<std::string>>
-    consumed_patterns(std::string prefix, deadline_t deadline) = 0;
+    /// Returns the consumers of the patterns whose text before the first `*` begins one of the
+    /// names, which must be sorted. They follow `after` in the order of pattern and consumer.
+    virtual boost::asio::awaitable<std::vector<pattern_consumer>> pattern_consumers_of(
+        std::vector<std::string> names,
+        pattern_consumer after,
+        std::size_t limit,
+        deadline_t deadline
+    ) = 0;
 
     /// Changes distinct streams in one transaction. A change whose condition fails is omitted.
     /// Waiting for the locks of more than one stream can cause a deadlock.
@@ -136,6 +150,10 @@ public:
     /// Acquires or renews a lease. Returns false if another owner holds it.
     virtual boost::asio::awaitable<bool>
     claim_leadership(leader_claim claim, deadline_t deadline) = 0;
+
+    /// Returns the reports of the unexpired leases. SQLite has no leases.
+    virtual boost::asio::awaitable<std::vector<std::string>> leader_reports(deadline_t deadline
+    ) = 0;
 };
 
 /// Throws errc::unavailable unless open_engine() has created the engine.

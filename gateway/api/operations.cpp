@@ -92,7 +92,7 @@ answer_t tell_metrics(exchange& request) {
     std::string text = request.shared.metrics_text([&request](std::string_view stream) {
         return request.rights.may(auth::right::subscribe, stream);
     });
-    text += problem_metrics(request.shared);
+    text += problem_metrics(request.shared, request.rights);
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

@@ -2,9 +2,11 @@
 
 #include "api/incident_problems.hpp"
 #include "auth/policy.hpp"
+#include "base/moment.hpp"
 #include "base/split.hpp"
 #include "metrics/metric_writer.hpp"
 #include "mirror/status.hpp"
+#include "retention/rule_registry.hpp"
 #include "schemas/schema_registry.hpp"
 #include "store/health.hpp"
 
@@ -26,6 +28,8 @@ constexpr std::size_t status_problems_max = 100;
 constexpr std::size_t status_consumers_per_turn = 1000;
 // A healthy mirror often has a smaller backlog for a moment.
 constexpr std::uint64_t mirror_lag_warning_events = 1000;
+// A healthy worker can be busy with one event for a while.
+constexpr std::int64_t hold_warning_ms = 300'000;
 
 std::string count_with_noun(std::uint64_t count, const std::string& noun) {
     return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
@@ -176,6 +180,35 @@ void add_schema_problems(
     }
 }
 
+std::vector<retention::hold> visible_holds(shared_services& shared, const access& rights) {
+    auto holds = shared.retention_rules.figures().holds;
+    std::erase_if(holds, [&rights](const retention::hold& each) {
+        return !rights.may_monitor_consumer(each.subject(), each.consumer);
+    });
+    return holds;
+}
+
+status_problem hold_problem(const retention::hold& hold) {
+    const bool is_of_pattern = !hold.pattern.empty();
+    status_problem found{
+        .type = "retention-held",
+        .description = "the consumer '" + hold.consumer +
+                       (is_of_pattern ? "' of the pattern '" + hold.pattern : "") +
+                       "' holds back the deletion of " +
+                       count_with_noun(static_cast<std::uint64_t>(hold.events), "event") +
+                       " of the stream '" + hold.stream +
+                       (is_of_pattern ? "', and possibly of other streams" : "'"),
+        .remedy = "let its worker catch up, or delete the consumer with `" +
+                  retention::removal_command(hold) + '`',
+        .stream = hold.stream,
+        .consumer = hold.consumer,
+        .match = hold.pattern,
+    };
+    if (present_moment() - hold.since < hold_warning_ms)
+        found.type.severity = status_severity::info;
+    return found;
+}
+
 status_problem lost_events_problem(const store::consumer_progress& row) {
     const auto lost = static_cast<std::uint64_t>(row.horizon - row.offset);
     return {
@@ -259,12 +292,14 @@ status_problems known_problems(shared_services& shared, const access& rights) {
     add_capture_problems(found, shared.fanout.captures(), rights);
     add_schema_problems(found, shared.schema_rules, rights);
     add_memory_problem(found, shared.limits);
+    for (const retention::hold& hold : visible_holds(shared, rights))
+        found.push_back(hold_problem(hold));
     return found;
 }
 
 } // namespace
 
-std::string problem_metrics(shared_services& shared) {
+std::string problem_metrics(shared_services& shared, const access& rights) {
     std::map<std::pair<std::string_view, status_severity>, std::uint64_t> counts;
     for (const auto& type : problem_table::rows)
         if (type.first != "store-slow" && type.first != "consumer-lost-events") counts[type] = 0;
@@ -282,6 +317,25 @@ std::string problem_metrics(shared_services& shared) {
     for (const auto& [kind, count] : counts)
         out.sample(
             label("type", kind.first) + ',' + label("severity", name_of(kind.second)), count
+        );
+    std::map<std::string, std::int64_t> held_since; // Several leaders can report one consumer.
+    for (const retention::hold& hold : visible_holds(shared, rights))
+        held_since.try_emplace(
+            label(hold.pattern.empty() ? "stream" : "match", hold.subject()) + ',' +
+                label("consumer", hold.consumer),
+            hold.since
+        );
+    if (held_since.empty()) return out.take();
+    out.family(
+        "retention_held_seconds",
+        "gauge",
+        "For how long a consumer has kept a retention rule from deleting an event, at least. "
+        "Present for up to 20 consumers. That of a pattern has the label `match` instead of "
+        "`stream`."
+    );
+    for (const auto& [labels, since] : held_since)
+        out.sample(
+            labels, std::to_string(std::max<std::int64_t>(present_moment() - since, 0) / 1000)
         );
     return out.take();
 }

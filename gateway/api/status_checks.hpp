@@ -25,6 +25,7 @@ struct status_problem {
     std::string remedy;
     std::string stream = {};
     std::string consumer = {};
+    std::string match = {}; // The pattern that `consumer` reads, if it reads one.
     bool names_blocker = false;
     bool is_from_job = false; // The store has logged it, and its outage would explain it.
 };
@@ -38,7 +39,8 @@ struct gateway_status {
 /// A failure of the store is part of the result, and is not thrown.
 boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights);
 
-/// Counts the problems as Prometheus text. It does not use the store.
-[[nodiscard]] std::string problem_metrics(shared_services& shared);
+/// Counts the problems as Prometheus text, and names the consumers that hold back retention. It
+/// does not use the store.
+[[nodiscard]] std::string problem_metrics(shared_services& shared, const access& rights);
 
 } // namespace streamld::api

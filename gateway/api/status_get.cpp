@@ -22,6 +22,7 @@ std::string status_problems_json(const gateway_status& status) {
             .text("remedy", each.remedy);
         if (!each.stream.empty()) entry.text("stream", each.stream);
         if (!each.consumer.empty()) entry.text("consumer", each.consumer);
+        if (!each.match.empty()) entry.text("match", each.match);
         entry.close();
     }
     return list + ']';

@@ -21,6 +21,7 @@ inline constexpr std::pair<std::string_view, status_severity> rows[] = {
     {"mirror-refused-streams", error}, {"poll-failing", warning},
     {"replica-disconnected", error}, {"replica-lagging", warning},
     {"replica-patterns-stalled", error}, {"retention-delayed", warning},
+    {"retention-held", warning},
     {"revocation-invalid", warning}, {"revocations-misconfigured", warning},
     {"revocations-missing", error}, {"revocations-outdated", error}, {"schema-unusable", error},
     {"stalled-readers-disconnected", warning}, {"store-slow", warning},

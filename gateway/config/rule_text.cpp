@@ -79,7 +79,7 @@ void take_rule_word(std::string_view text, store::retention_rule& to) {
     if (flag != rule_flags.end()) {
         if (equals != std::string_view::npos)
             throw std::invalid_argument(std::string(name) + " takes no value");
-        to.*flag->value = true;
+        to.*flag->value = flag->meaning;
         return;
     }
     const auto* const limit = std::ranges::find(rule_limits, name, &rule_limit::word);
@@ -87,7 +87,7 @@ void take_rule_word(std::string_view text, store::retention_rule& to) {
         throw std::invalid_argument(
             "'" + std::string(text) +
             "' is not a limit; use count=, age=, bytes=, expire-after=, expire-at=, "
-            "close-after=, guard-consumers, keep-latest, tombstone-age= or keep-from-snapshot"
+            "close-after=, even-unhandled, keep-latest, tombstone-age= or keep-from-snapshot"
         );
     if (to.*limit->value)
         throw std::invalid_argument(std::string(limit->word) + " is specified twice");
@@ -102,11 +102,16 @@ store::retention_rule parse_rule(std::string_view text) {
     rule.scope = parse_scope(text.substr(0, mark));
     text.remove_prefix(mark);
     if (text == "?keep-all") return rule;
+    bool states_guard = false;
     while (!text.empty()) {
         const auto end = std::min(text.find('&', 1), text.size());
-        take_rule_word(text.substr(1, end - 1), rule);
+        const auto word = text.substr(1, end - 1);
+        states_guard |= word == retention::guard_word;
+        if (word != retention::guard_word) take_rule_word(word, rule);
         text.remove_prefix(end);
     }
+    if (states_guard && !rule.guard_consumers)
+        throw std::invalid_argument("guard-consumers and even-unhandled cannot be combined");
     if (!has_limit(rule))
         throw std::invalid_argument("the rule needs a limit or keep-all after the ?");
     if (rule.close_after == 0) throw std::invalid_argument("close-after must be at least 1s");
@@ -162,7 +167,7 @@ std::string fields_text(const store::retention_rule& rule, char separator) {
         if (const auto value = rule.*limit.value)
             text += std::string(limit.word) + '=' + limit_text(limit, *value) + separator;
     for (const auto& flag : rule_flags)
-        if (rule.*flag.value) text += std::string(flag.word) + separator;
+        if (rule.*flag.value == flag.meaning) text += std::string(flag.word) + separator;
     if (!text.empty()) text.pop_back();
     return text;
 }

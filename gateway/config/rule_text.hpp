@@ -21,7 +21,7 @@ namespace streamld::app {
 /// `1000`, `7d`, `500MiB` or `2026-01-31T12:00:00Z`, as the limit is counted.
 [[nodiscard]] std::int64_t parse_limit(const retention::rule_limit& limit, std::string_view text);
 
-/// `age=7d`, `guard-consumers` and so on; `keep-all` where it has no limit.
+/// `age=7d`, `keep-latest` and so on; `keep-all` where it has no limit.
 [[nodiscard]] std::string limits_text(const store::retention_rule& rule, char separator);
 
 /// Like limits_text(), but lists the fields that are set even if none of them is a limit.

@@ -34,7 +34,8 @@ decision
 decide(const store::retention_rule& rule, const findings& found, std::int64_t now) noexcept {
     const auto& stream = found.info;
     const auto& bounds = stream.bounds;
-    const auto handled = rule.guard_consumers ? found.handled_through : store::offset_max;
+    const auto processed = std::min(found.handled_through, found.pattern_handled_through);
+    const auto handled = rule.guard_consumers ? processed : store::offset_max;
     auto expiry = found.is_protected ? never : expiry_of(rule, stream, found);
     // Nothing reports the removal of a capture, so the check is repeated at growing intervals.
     if (found.is_needed_by_capture && now >= expiry)
@@ -44,7 +45,8 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     wanted.deletes = is_expired && handled >= bounds.head;
     if (wanted.deletes) return wanted;
 
-    wanted.keeps_latest = rule.keep_latest || found.is_protected;
+    const bool compacts = rule.keep_latest || found.is_captured;
+    wanted.keeps_latest = compacts || found.is_protected;
     auto through = bounds.horizon;
     if (rule.count) through = std::max(through, bounds.head - *rule.count);
     if (rule.age) through = std::max(through, found.old_through);
@@ -52,10 +54,13 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     through = std::min(through, bounds.head);
     if (rule.keep_from_snapshot)
         through = std::clamp(found.before_snapshot, bounds.horizon, through);
-    const auto allowed =
-        std::max(std::clamp(handled, bounds.horizon, through), found.emptied_through);
+    // No rule has asked to compact an emptied tenant, so that waits whatever the rule says.
+    const auto allowed = std::max(
+        std::clamp(handled, bounds.horizon, through), std::min(processed, found.emptied_through)
+    );
     if (allowed > bounds.horizon) wanted.trim_through = allowed;
-    wanted.waits_for_consumers = is_expired || allowed < through;
+    const auto due = std::max(through, found.emptied_through);
+    if (is_expired || allowed < due) wanted.held_through = is_expired ? bounds.head : due;
     wanted.next_at = std::min(is_expired ? never : expiry, found.tenant_check_at);
     if (rule.age && std::max(through, found.old_through) < bounds.head)
         wanted.next_at = std::min(wanted.next_at, found.next_event_at + *rule.age * second_ms + 1);
@@ -64,7 +69,7 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
         wanted.closes = now >= close_at;
         if (!wanted.closes) wanted.next_at = std::min(wanted.next_at, close_at);
     }
-    if (rule.keep_latest && found.tombstone <= allowed) {
+    if (compacts && found.tombstone <= allowed) {
         const auto age = rule.tombstone_age.value_or(store::default_tombstone_age);
         const auto purge_at = found.tombstone_at + age * second_ms;
         wanted.purges_tombstones = now >= purge_at;

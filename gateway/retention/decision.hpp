@@ -16,6 +16,9 @@ struct findings : store::retention_state {
     // For the stream of a capture's tenant; see emptied_tenants.hpp.
     store::offset_t emptied_through = 0;  // The history up to here must go.
     std::int64_t tenant_check_at = never; // When that may change without a new event.
+    // The slowest consumer of a matching pattern, if pattern_guard.hpp was asked.
+    store::pattern_consumer pattern_consumer = {};
+    store::offset_t pattern_handled_through = store::offset_max;
 };
 
 struct decision {
@@ -24,7 +27,7 @@ struct decision {
     std::optional<store::offset_t> trim_through;
     bool keeps_latest = false;        // A trim keeps the newest event of each key.
     bool purges_tombstones = false;   // A trim is due even if the horizon does not move.
-    bool waits_for_consumers = false; // More would go, were it not for them.
+    store::offset_t held_through = 0; // If not 0, only consumers keep the events up to here.
     std::int64_t next_at = never;     // When time alone makes more go.
 
     [[nodiscard]] bool removes() const noexcept { return deletes || trim_through; }

@@ -56,7 +56,7 @@ std::vector<std::string> emptied_tenants::notice_templates(std::int64_t now) {
 boost::asio::awaitable<void>
 emptied_tenants::examine(std::span<surveyed_stream> streams, std::int64_t now) {
     if (tenants_.size() > remembered_tenants_max) tenants_.clear();
-    std::map<std::string, std::vector<findings*>> due_by_prefix;
+    std::vector<findings*> due;
     for (surveyed_stream& stream : streams) {
         findings& found = stream.found;
         // The prefixes of captures do not overlap, so only the preceding one can match.
@@ -66,14 +66,18 @@ emptied_tenants::examine(std::span<surveyed_stream> streams, std::int64_t now) {
         if (!found.info.stream.starts_with(prefix)) continue;
         // Readers could not receive the tombstones while no gateway was running.
         found.tenant_check_at = noticed_at + emptied_delay_ms;
-        if (found.tenant_check_at <= now) found.tenant_check_at = next_check(found.info);
-        if (found.tenant_check_at <= now) due_by_prefix[prefix].push_back(&found);
+        if (found.tenant_check_at > now) continue;
+        found.tenant_check_at = next_check(found.info);
+        found.emptied_through = tenants_.at(found.info.stream).released_through;
+        if (found.tenant_check_at <= now) due.push_back(&found);
     }
-    for (auto& [prefix, due] : due_by_prefix) {
-        co_await search(due, now);
-        std::erase_if(due, [](const findings* found) { return found->emptied_through == 0; });
-        if (!due.empty()) co_await guard_readers(prefix, std::move(due), now);
-    }
+    if (due.empty()) co_return;
+    co_await search(due, now);
+    std::erase_if(due, [this](const findings* found) {
+        const auto known = tenants_.find(found->info.stream);
+        return known == tenants_.end() || found->emptied_through <= known->second.released_through;
+    });
+    if (!due.empty()) co_await guard_readers(std::move(due), now);
 }
 
 std::int64_t emptied_tenants::next_check(const store::stream_info& stream) {
@@ -118,52 +122,46 @@ void emptied_tenants::take_page(
     if (reason == stop::young_event)
         known.check_at = std::clamp(last_event_end(stream), now + 1000 - emptied_delay_ms, now) +
                          emptied_delay_ms;
-    if (known.scan.empty_at > stream.bounds.horizon) {
+    if (known.scan.empty_at > std::max(stream.bounds.horizon, known.released_through)) {
         found.emptied_through = known.scan.empty_at;
-        known.check_at = std::min(known.check_at, now + emptied_delay_ms); // The write can fail.
+        // The next check forgets the tenant, unless a consumer has held back the compaction.
+        known.check_at = std::min(known.check_at, now + emptied_delay_ms);
     }
     found.tenant_check_at = known.check_at;
-    if (known.check_at == never && known.scan.events_read < first_lifetimes_page)
+    if (known.check_at == never && known.scan.events_read < first_lifetimes_page &&
+        known.released_through <= stream.bounds.horizon)
         tenants_.erase(stream.stream);
 }
 
-/// No rule has asked for this compaction, so it waits for all consumers whatever the rule says, and
-/// for this gateway's subscribers.
-boost::asio::awaitable<void> emptied_tenants::guard_readers(
-    std::string prefix, std::vector<findings*> streams, std::int64_t now
-) {
+/// No rule has asked for this compaction, so it waits for this gateway's subscribers. decide() also
+/// lets it wait for all consumers.
+boost::asio::awaitable<void>
+emptied_tenants::guard_readers(std::vector<findings*> streams, std::int64_t now) {
     std::ranges::sort(streams, {}, [](const findings* found) -> const std::string& {
         return found->info.stream;
     });
-    std::vector<store::ruled_stream> guarded;
-    std::vector<store::stream_info> infos;
     std::vector<std::string> names;
-    for (const findings* found : streams) {
-        guarded.push_back({found->info.stream, {.guard_consumers = true}});
-        infos.push_back(found->info);
+    for (const findings* found : streams)
         names.push_back(found->info.stream);
-    }
-    const auto states =
-        co_await store::retention_store_of(engine_).inspect(std::move(guarded), 0, call_deadline());
     const auto slowest = co_await find_slowest_(std::move(names));
     // A slow search must not delay the other streams of the batch for long.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-    const auto processed =
-        co_await processed_by_patterns(engine_, std::move(prefix), std::move(infos), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
-        auto allowed = std::min({states[i].handled_through, processed[i], slowest[i].offset});
+        auto allowed = std::min(found.emptied_through, slowest[i].offset);
         if (slowest[i].entry != store::offset_max) {
             const auto head =
                 co_await head_at_entry(engine_, found.info, slowest[i].entry, deadline);
             allowed = std::min(allowed, head);
         }
+        tenant& known = tenants_.at(found.info.stream);
+        known.released_through = allowed;
         if (allowed >= found.emptied_through) continue;
         found.emptied_through = allowed;
         // Nothing reports a reader's progress, so the check repeats at growing intervals.
         const std::int64_t age = now - last_event_end(found.info);
         found.tenant_check_at = now + std::clamp(age, emptied_delay_ms, held_recheck_max_ms);
-        tenants_.at(found.info.stream).check_at = found.tenant_check_at;
+        known.check_at = found.tenant_check_at;
     }
 }
 

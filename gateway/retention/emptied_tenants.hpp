@@ -52,6 +52,7 @@ private:
         store::offset_t head = 0;
         std::int64_t check_at = never;
         emptiness_scan scan;
+        store::offset_t released_through = 0; // It was empty, and the subscribers have passed it.
     };
 
     [[nodiscard]] std::int64_t next_check(const store::stream_info& stream);
@@ -59,8 +60,7 @@ private:
     void take_page(
         findings& found, std::span<const store::row_lifetime> page, bool is_full, std::int64_t now
     );
-    boost::asio::awaitable<void>
-    guard_readers(std::string prefix, std::vector<findings*> streams, std::int64_t now);
+    boost::asio::awaitable<void> guard_readers(std::vector<findings*> streams, std::int64_t now);
 
     store::engine& engine_;
     fanout& readers_;

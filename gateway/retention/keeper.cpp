@@ -1,11 +1,13 @@
 #include "retention/keeper.hpp"
 
 #include "base/moment.hpp"
+#include "retention/pattern_guard.hpp"
 #include "retention/rule_metrics.hpp"
 #include "store/health.hpp"
 
 #include <algorithm>
 #include <exception>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -18,6 +20,7 @@ constexpr std::size_t polled_streams_max = 500; // For each round and condition.
 constexpr std::int64_t unreadable_pause_ms = 5000;
 constexpr std::size_t labelled_rules_max = 100;
 constexpr std::int64_t tolerated_delay_ms = 10'000;
+constexpr std::chrono::seconds leader_report_interval{3};
 
 agenda all_due_at(agenda old, std::int64_t now) {
     agenda anew;
@@ -45,6 +48,16 @@ store::retention_action action_for(
     return action;
 }
 
+/// The streams from which something is due that the consumer of a pattern could hold back.
+std::vector<findings*> guarded_removals(std::span<surveyed_stream> streams, std::int64_t now) {
+    std::vector<findings*> due;
+    for (auto& [by, found, progress] : streams)
+        if ((by.rule.guard_consumers || found.emptied_through > 0) &&
+            decide(by.rule, found, now).removes())
+            due.push_back(&found);
+    return due;
+}
+
 } // namespace
 
 keeper::keeper(
@@ -60,7 +73,8 @@ keeper::keeper(
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
-      store_(store::retention_store_of(engine)), incidents_(store::health_of(engine)->incidents()),
+      engine_(engine), store_(store::retention_store_of(engine)),
+      incidents_(store::health_of(engine)->incidents()),
       protected_stream_(std::move(protected_stream)), registry_(registry), leases_(leases),
       lookout_(engine, registry, leases, due_), survey_(store_), tenants_(engine, readers),
       leadership_(store_), writer_(loop, engine, readers, registry, retries_) {}
@@ -105,6 +119,7 @@ boost::asio::awaitable<void> keeper::run_round() {
             registry_.want_commits(false);
             co_await leadership_.release();
         }
+        co_await refresh_holds();
     } catch (const store::error& fault) {
         ++failures_;
         const bool has_rules = lookout_.has_rules() || !registry_.configured()->rules.empty();
@@ -126,10 +141,12 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
     co_await lookout_.refresh_rules(now_);
     const auto configured = registry_.configured();
     bool is_leader = false;
-    if (lookout_.has_rules()) is_leader = co_await leadership_.claim(*configured);
+    if (lookout_.has_rules())
+        is_leader = co_await leadership_.claim(*configured, holds_text(own_holds_.lasting(now_)));
     if (!is_leader) {
         survey_.clear();
         tenants_.clear();
+        own_holds_.clear();
     }
     lookout_.schedule_changes(is_leader);
     for (const auto& prefix : tenants_.notice_templates(now_))
@@ -137,6 +154,8 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
     for (agenda* const polled : {&guarded_, &retries_})
         for (const auto& stream : polled->take_due(never - 1, polled_streams_max))
             due_.add(stream, now_);
+    for (const auto& stream : own_holds_.streams())
+        due_.add(stream, now_);
 }
 
 boost::asio::awaitable<void> keeper::process_due_streams() {
@@ -177,8 +196,19 @@ boost::asio::awaitable<void> keeper::process(std::vector<std::string> names, std
 
 boost::asio::awaitable<std::vector<planned_action>>
 keeper::plan_batch(std::vector<std::string> names) {
-    auto streams = co_await survey_.read(lookout_.rules(), std::move(names), now_, call_deadline());
-    if (lookout_.is_leader()) co_await tenants_.examine(streams, now_);
+    auto streams = co_await survey_.read(lookout_.rules(), names, now_, call_deadline());
+    // The survey keeps the order, and omits the streams that no longer exist or have no rule.
+    auto next = streams.begin();
+    for (const std::string& name : names) {
+        if (next != streams.end() && next->found.info.stream == name)
+            ++next;
+        else
+            own_holds_.forget(name);
+    }
+    if (lookout_.is_leader()) {
+        co_await tenants_.examine(streams, now_);
+        co_await find_pattern_consumers(engine_, guarded_removals(streams, now_), call_deadline());
+    }
     std::vector<planned_action> batch;
     for (surveyed_stream& stream : streams) {
         lookout_.update_own_rule(stream.found.info.stream, stream.found.own_rule);
@@ -219,12 +249,28 @@ std::optional<store::retention_action> keeper::plan(surveyed_stream& stream) {
         if (stream.found.tenant_check_at <= now_) due_.add(info.stream, now_);
         if (stream.progress != measurement::complete)
             due_.add(info.stream, stream.progress == measurement::partial ? now_ : now_ + 1);
-        if (wanted.waits_for_consumers) guarded_.add(info.stream, now_);
+        if (wanted.held_through > 0) guarded_.add(info.stream, now_);
+        if (stream.progress == measurement::complete) own_holds_.update(stream.found, wanted, now_);
     }
     auto action = action_for(wanted, rule, info);
     if (!action.deletes) action.occupied_at = occupied_at;
     if (action.trim || action.closes || action.deletes || action.occupied_at) return action;
     return std::nullopt;
+}
+
+/// Every gateway reports the holds, because a load balancer chooses which one an operator asks.
+boost::asio::awaitable<void> keeper::refresh_holds() {
+    const bool is_applied = registry_.configured()->is_applied;
+    if (is_applied && (lookout_.is_leader() || !lookout_.has_rules())) {
+        reported_holds_ = own_holds_.lasting(now_);
+        co_return;
+    }
+    if (clock::now() < next_leader_report_) co_return;
+    next_leader_report_ = clock::now() + leader_report_interval;
+    const auto reports = co_await store_.leader_reports(call_deadline());
+    reported_holds_.clear();
+    for (const std::string& text : reports)
+        std::ranges::move(parse_holds(text), std::back_inserter(reported_holds_));
 }
 
 void keeper::report() {
@@ -235,6 +281,7 @@ void keeper::report() {
         .first_prefix_rules = rules.list(std::min(rules.size(true), labelled_rules_max)),
         .failures = failures_ + writer_.failures(),
         .delay_ms = std::max<std::int64_t>(0, now_ - due_.next_at()),
+        .holds = reported_holds_,
     });
 }
 

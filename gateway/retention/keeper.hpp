@@ -8,7 +8,8 @@
 //
 // 1. One query reads their bounds, their own rules, and what the limits need, such as the time of
 //    the oldest event. A `bytes` limit needs further queries for the payload sizes, and so does
-//    the stream of a capture's tenant that has lost rows (emptied_tenants.hpp).
+//    the stream of a capture's tenant that has lost rows (emptied_tenants.hpp). Where something is
+//    due, so do the consumers of patterns (pattern_guard.hpp).
 // 2. The keeper decides what to remove, and discards a decision whose prefix rule has changed.
 // 3. One transaction trims, closes and deletes the streams (batch_writer.hpp). It checks each epoch
 //    and consumer guard again, and also the head for a close or a deletion.
@@ -17,6 +18,7 @@
 #include "retention/agenda.hpp"
 #include "retention/batch_writer.hpp"
 #include "retention/emptied_tenants.hpp"
+#include "retention/holds.hpp"
 #include "retention/leader_lease.hpp"
 #include "retention/leases.hpp"
 #include "retention/lookout.hpp"
@@ -58,8 +60,10 @@ private:
     boost::asio::awaitable<void> process(std::vector<std::string> names, std::int64_t due_at);
     boost::asio::awaitable<std::vector<planned_action>> plan_batch(std::vector<std::string> names);
     std::optional<store::retention_action> plan(surveyed_stream& stream);
+    boost::asio::awaitable<void> refresh_holds();
     void report();
 
+    store::engine& engine_;
     store::retention_store& store_;
     store::incident_list& incidents_;
     const std::string protected_stream_;
@@ -69,6 +73,9 @@ private:
     // No notification reports the end of these two conditions, so the streams are polled in turn.
     agenda guarded_; // Consumers hold back a deletion.
     agenda retries_; // A write did not succeed.
+    hold_list own_holds_;
+    std::vector<hold> reported_holds_;
+    clock::time_point next_leader_report_;
     lookout lookout_;
     survey survey_;
     emptied_tenants tenants_;

@@ -40,10 +40,11 @@ leader_lease::leader_lease(store::retention_store& store) : store_(store) {
     claim_.owner = std::to_string(std::random_device()());
 }
 
-boost::asio::awaitable<bool> leader_lease::claim(const settings& configured) {
+boost::asio::awaitable<bool> leader_lease::claim(const settings& configured, std::string report) {
     const auto group = group_of(configured);
     if (group != claim_.group) co_await release();
     claim_.group = group;
+    claim_.report = std::move(report);
     const auto now = std::chrono::steady_clock::now();
     if (is_held_ && now < renew_at_) co_return true;
     renew_at_ = now + leadership_renewal;

@@ -20,7 +20,7 @@ public:
     explicit leader_lease(store::retention_store& store);
 
     /// Returns true if this gateway must apply the rules. Call it in every round.
-    boost::asio::awaitable<bool> claim(const settings& configured);
+    boost::asio::awaitable<bool> claim(const settings& configured, std::string report);
 
     /// Reports that rules could not be applied. While that persists, any other gateway can take the
     /// lease, and this one keeps trying until one does.

@@ -2,10 +2,9 @@
 
 #include "base/name_pattern.hpp"
 #include "hub/pattern/past_heads.hpp"
-#include "retention/lookout.hpp"
-#include "store/retention_store.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace streamld::retention {
 
@@ -13,27 +12,50 @@ namespace {
 
 constexpr std::size_t guarded_consumers_page = 1000;
 
-/// Returns the end of the last entry that all consumers of the pattern have processed completely.
-boost::asio::awaitable<journal_position>
-oldest_position(store::engine& engine, std::string pattern) {
-    const store::deadline_t deadline = call_deadline();
-    journal_position oldest{.place = {store::offset_max}};
-    for (std::string from;;) {
-        const auto page =
-            co_await engine.pattern_consumers(pattern, from, guarded_consumers_page, deadline);
-        for (const store::pattern_consumer& consumer : page) {
-            const auto saved = parse_position(consumer.position).value_or(journal_position());
-            const bool is_inside = saved.place.is_inside_entry() && !saved.place.table_stream;
-            const std::int64_t entry = saved.place.entry - (is_inside ? 1 : 0);
-            if (entry < oldest.place.entry) oldest = {saved.epoch, {entry}};
+struct placed_consumer {
+    store::pattern_consumer saved;
+    journal_place place;
+};
+
+/// The slowest consumer of each stream, in the order of the names.
+struct slowest_consumers {
+    store::journal_page journal; // Only its head, which is newer than the heads of the streams.
+    std::vector<std::optional<placed_consumer>> of_streams;
+
+    void add(const store::pattern_consumer& saved, const std::vector<std::string>& names) {
+        const auto place = resolve_position(journal, saved.position).value_or(journal_place());
+        const name_pattern pattern = name_pattern::of(saved.pattern);
+        for (auto name = std::ranges::lower_bound(names, pattern.prefix);
+             name != names.end() && name->starts_with(pattern.prefix);
+             ++name) {
+            auto& slowest = of_streams[static_cast<std::size_t>(name - names.begin())];
+            if ((!slowest || place < slowest->place) && pattern.has(*name))
+                slowest = {saved, place};
         }
-        if (page.size() < guarded_consumers_page) co_return oldest;
-        from = page.back().consumer;
+    }
+};
+
+boost::asio::awaitable<slowest_consumers> find_slowest_consumers(
+    store::engine& engine, const std::vector<std::string>& names, store::deadline_t deadline
+) {
+    const store::journal_request head_only{.entries_max = 0};
+    slowest_consumers slowest;
+    slowest.of_streams.resize(names.size());
+    for (store::pattern_consumer after;;) {
+        const auto page = co_await store::retention_store_of(engine).pattern_consumers_of(
+            names, after, guarded_consumers_page, deadline
+        );
+        if (page.empty()) co_return slowest;
+        // In this order, a position that was just saved is not beyond the head.
+        slowest.journal = co_await engine.read_journal(head_only, deadline);
+        for (const store::pattern_consumer& saved : page)
+            slowest.add(saved, names);
+        if (page.size() < guarded_consumers_page) co_return slowest;
+        after = page.back();
     }
 }
 
-/// Returns nothing if the time is up.
-boost::asio::awaitable<std::optional<store::verdict>> rewind_in_time(
+boost::asio::awaitable<store::verdict> rewind_until(
     store::engine& engine,
     journal_position position,
     std::span<store::stream_info> streams,
@@ -44,48 +66,65 @@ boost::asio::awaitable<std::optional<store::verdict>> rewind_in_time(
         deadline - std::chrono::steady_clock::now()
     );
     const search_timer timer(limits);
-    try {
-        const store::verdict verdict =
-            co_await rewind_heads(engine, limits, position, streams, timer);
-        co_return verdict;
-    } catch (const store::error& fault) {
-        if (fault.which() != store::errc::busy) throw;
+    const store::verdict verdict = co_await rewind_heads(engine, limits, position, streams, timer);
+    co_return verdict;
+}
+
+/// Sets how far a reader at `position` has processed each of the streams.
+boost::asio::awaitable<void> find_processed(
+    store::engine& engine,
+    journal_position position,
+    const std::vector<findings*>& streams,
+    store::deadline_t deadline
+) {
+    const journal_place place = position.place;
+    const bool is_inside = place.is_inside_entry() && !place.table_stream;
+    std::string current_stream; // That of the entry which the reader has partly processed.
+    if (is_inside) {
+        const store::journal_request request{.after = --position.place.entry, .entries_max = 1};
+        const store::journal_page page = co_await engine.read_journal(request, deadline);
+        if (!page.entries.empty() && page.entries.front().position == place.entry)
+            current_stream = page.entries.front().stream;
     }
-    co_return std::nullopt;
+    std::vector<store::stream_info> rewound;
+    for (const findings* found : streams)
+        rewound.push_back(found->info);
+    auto verdict = store::verdict::foreign;
+    if (place.entry > 0) verdict = co_await rewind_until(engine, position, rewound, deadline);
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+        store::offset_t processed = rewound[i].bounds.head;
+        if (rewound[i].stream == current_stream) processed = place.sequence;
+        if (verdict != store::verdict::resolvable) processed = 0;
+        streams[i]->pattern_handled_through = std::max(processed, rewound[i].bounds.horizon);
+    }
 }
 
 } // namespace
 
-boost::asio::awaitable<std::vector<store::offset_t>> processed_by_patterns(
-    store::engine& engine,
-    std::string prefix,
-    std::vector<store::stream_info> streams,
-    store::deadline_t deadline
+boost::asio::awaitable<void> find_pattern_consumers(
+    store::engine& engine, std::vector<findings*> streams, store::deadline_t deadline
 ) {
-    std::vector<store::offset_t> processed(streams.size(), store::offset_max);
-    const auto patterns =
-        co_await store::retention_store_of(engine).consumed_patterns(prefix, call_deadline());
-    for (const std::string& pattern : patterns) {
-        std::vector<store::stream_info> matching;
-        std::vector<std::size_t> indexes;
-        for (std::size_t i = 0; i < streams.size(); ++i) {
-            if (!covers(pattern, streams[i].stream)) continue;
-            matching.push_back(streams[i]);
-            indexes.push_back(i);
-        }
-        if (matching.empty()) continue;
-        std::optional<store::verdict> verdict;
-        if (std::chrono::steady_clock::now() < deadline) {
-            const journal_position oldest = co_await oldest_position(engine, pattern);
-            verdict = co_await rewind_in_time(engine, oldest, matching, deadline);
-        }
-        const bool is_known = verdict == store::verdict::resolvable;
-        for (std::size_t i = 0; i < matching.size(); ++i) {
-            store::offset_t& lowest = processed[indexes[i]];
-            lowest = std::min(lowest, is_known ? matching[i].bounds.head : 0);
-        }
+    std::erase_if(streams, [](const findings* found) { return !found->has_pattern_consumers; });
+    if (streams.empty()) co_return;
+    std::ranges::sort(streams, {}, [](const findings* found) -> const std::string& {
+        return found->info.stream;
+    });
+    std::vector<std::string> names;
+    for (const findings* found : streams)
+        names.push_back(found->info.stream);
+    const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
+
+    std::map<journal_place, std::vector<findings*>> by_place;
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+        const auto& consumer = slowest.of_streams[i];
+        if (!consumer || consumer->place >= journal_place{slowest.journal.head}) continue;
+        streams[i]->pattern_consumer = consumer->saved;
+        by_place[consumer->place].push_back(streams[i]);
     }
-    co_return processed;
+    for (const auto& [place, group] : by_place) {
+        const journal_position position{slowest.journal.epoch, place};
+        co_await find_processed(engine, position, group, deadline);
+    }
 }
 
 boost::asio::awaitable<store::offset_t> head_at_entry(
@@ -93,8 +132,13 @@ boost::asio::awaitable<store::offset_t> head_at_entry(
 ) {
     const journal_position position{.place = {entry}};
     const std::span<store::stream_info> streams(&stream, 1);
-    const auto verdict = co_await rewind_in_time(engine, position, streams, deadline);
-    co_return verdict ? stream.bounds.head : 0;
+    try {
+        co_await rewind_until(engine, position, streams, deadline);
+    } catch (const store::error& fault) {
+        if (fault.which() != store::errc::busy) throw;
+        co_return 0;
+    }
+    co_return stream.bounds.head;
 }
 
 } // namespace streamld::retention

@@ -2,21 +2,17 @@
 // Finds how far the readers of patterns have come in some streams. Such a reader has one position
 // in the journal instead of an offset for each stream.
 
+#include "retention/decision.hpp"
 #include "store/engine.hpp"
 
-#include <string>
 #include <vector>
 
 namespace streamld::retention {
 
-/// Returns, for each stream, the last event that all consumers of matching patterns have processed.
-/// That is 0 if a position cannot be resolved in time. The streams must have the prefix, and be
-/// sorted by name. Throws store::error.
-boost::asio::awaitable<std::vector<store::offset_t>> processed_by_patterns(
-    store::engine& engine,
-    std::string prefix,
-    std::vector<store::stream_info> streams,
-    store::deadline_t deadline
+/// Sets the members for the slowest consumer of a matching pattern. A consumer whose position is
+/// not valid in this store has processed nothing. Throws store::error, also if the time is up.
+boost::asio::awaitable<void> find_pattern_consumers(
+    store::engine& engine, std::vector<findings*> streams, store::deadline_t deadline
 );
 
 /// Returns the head that the stream had at an entry of the present journal, or 0 if the search does

@@ -1,7 +1,7 @@
 #include "retention/preview.hpp"
 
 #include "base/moment.hpp"
-#include "base/name_pattern.hpp"
+#include "retention/pattern_guard.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/survey.hpp"
 #include "store/errors.hpp"
@@ -77,6 +77,25 @@ store::offset_t horizon_after(const decision& wanted, const store::stream_bounds
     return wanted.deletes ? bounds.head : wanted.trim_through.value_or(bounds.horizon);
 }
 
+decision decide_unguarded(const surveyed_stream& stream, std::int64_t now) {
+    store::retention_rule unguarded = stream.by.rule;
+    unguarded.guard_consumers = false;
+    return decide(unguarded, stream.found, now);
+}
+
+boost::asio::awaitable<void> add_pattern_consumers(
+    store::engine& engine,
+    std::vector<surveyed_stream>& streams,
+    std::int64_t now,
+    store::deadline_t deadline
+) {
+    std::vector<findings*> due;
+    for (surveyed_stream& stream : streams)
+        if (stream.progress == measurement::complete && decide_unguarded(stream, now).removes())
+            due.push_back(&stream.found);
+    return find_pattern_consumers(engine, std::move(due), deadline);
+}
+
 /// Returns nothing if the limits of the rule leave the stream as it is.
 boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     store::engine& engine,
@@ -86,9 +105,7 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
 ) {
     const store::retention_rule& rule = surveyed.by.rule;
     const store::stream_info& stream = surveyed.found.info;
-    store::retention_rule unguarded = rule;
-    unguarded.guard_consumers = false;
-    const decision by_limits = decide(unguarded, surveyed.found, now);
+    const decision by_limits = decide_unguarded(surveyed, now);
     if (!by_limits.removes() && !by_limits.closes) co_return std::nullopt;
     const decision wanted = decide(rule, surveyed.found, now);
 
@@ -107,7 +124,14 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     result.is_expiry_held = by_limits.deletes && !wanted.deletes;
     const auto consumers = co_await engine.consumers(stream.stream, deadline);
     for (const store::consumer_offset& each : consumers)
-        if (each.offset < unguarded_horizon) result.lagging_consumers.push_back(each);
+        if (each.offset < unguarded_horizon)
+            result.lagging_consumers.push_back({each.consumer, each.offset});
+    if (const findings& found = surveyed.found; found.pattern_handled_through < unguarded_horizon)
+        result.lagging_consumers.push_back(
+            {found.pattern_consumer.consumer,
+             found.pattern_handled_through,
+             found.pattern_consumer.pattern}
+        );
     co_return result;
 }
 
@@ -159,28 +183,13 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
             const bool is_keyed = co_await has_keyed_events(engine, stream, deadline);
             if (!is_keyed) continue;
             std::vector<store::ruled_stream> wanted(1);
-            wanted.front().name = stream.stream;
+            wanted.front() = {stream.stream, {.count = 0}};
             const auto states = co_await store::retention_store_of(engine).inspect(
                 std::move(wanted), present_moment(), deadline
             );
-            if (!states.front().is_protected) co_return stream.stream;
+            if (!states.front().is_protected && !states.front().is_captured)
+                co_return stream.stream;
         }
-    } catch (const store::error&) {
-        // The request must not fail because of a warning.
-    }
-    co_return std::nullopt;
-}
-
-boost::asio::awaitable<std::optional<std::string>>
-find_unguarded_pattern(store::engine& engine, store::retention_scope scope) {
-    const store::deadline_t deadline = std::chrono::steady_clock::now() + preview_page_time;
-    try {
-        const auto patterns =
-            co_await store::retention_store_of(engine).consumed_patterns(scope.name, deadline);
-        for (const std::string& pattern : patterns)
-            if (scope.is_prefix ? any_overlaps({&pattern, 1}, scope.name + '*')
-                                : covers(pattern, scope.name))
-                co_return pattern;
     } catch (const store::error&) {
         // The request must not fail because of a warning.
     }
@@ -207,7 +216,8 @@ boost::asio::awaitable<preview_page> preview_change(
         if (!is_exempt(stream)) names.push_back(stream.stream);
     const std::int64_t now = present_moment();
     survey reader(store::retention_store_of(engine));
-    const auto surveyed = co_await reader.read(rules, names, now, deadline);
+    auto surveyed = co_await reader.read(rules, names, now, deadline);
+    co_await add_pattern_consumers(engine, surveyed, now, deadline);
 
     auto next = surveyed.begin();
     for (const store::stream_info& stream : streams) {
@@ -216,8 +226,10 @@ boost::asio::awaitable<preview_page> preview_change(
         if (next != surveyed.end() && next->found.info.stream == stream.stream)
             current.push_back(*next++);
         names.assign(1, stream.stream);
-        while (!current.empty() && current.front().progress != measurement::complete)
+        while (!current.empty() && current.front().progress != measurement::complete) {
             current = co_await reader.read(rules, names, now, deadline);
+            co_await add_pattern_consumers(engine, current, now, deadline);
+        }
         if (!current.empty()) {
             auto result = co_await preview_stream(engine, current.front(), now, deadline);
             if (result) page.streams.push_back(std::move(*result));

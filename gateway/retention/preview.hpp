@@ -19,6 +19,12 @@ struct proposed_change {
     std::optional<store::retention_rule> rule; // Empty: the stored rule of the scope is removed.
 };
 
+struct lagging_consumer {
+    std::string consumer;
+    store::offset_t offset = 0;
+    std::string pattern = {}; // Empty for a consumer of the stream.
+};
+
 struct stream_preview {
     std::string stream;
     std::int64_t deleted_events = 0;
@@ -29,8 +35,8 @@ struct stream_preview {
     bool closes = false;
     bool expires = false;
     bool is_expiry_held = false; // The stream would expire without guard_consumers.
-    // Those that have not processed all deleted and held events.
-    std::vector<store::consumer_offset> lagging_consumers;
+    // Those that have not processed all deleted and held events. Of patterns, only the slowest.
+    std::vector<lagging_consumer> lagging_consumers;
 };
 
 struct preview_page {
@@ -51,10 +57,5 @@ boost::asio::awaitable<preview_page> preview_change(
 boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
     store::engine& engine, const rule_registry& registry, proposed_change change
 );
-
-/// Returns a pattern that has a consumer and matches streams of the scope. guard_consumers does not
-/// protect such a consumer. This is only for a warning, so it returns nothing if the store fails.
-boost::asio::awaitable<std::optional<std::string>>
-find_unguarded_pattern(store::engine& engine, store::retention_scope scope);
 
 } // namespace streamld::retention

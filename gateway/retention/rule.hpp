@@ -40,13 +40,17 @@ struct rule_flag {
     std::string_view member; // In JSON.
     std::string_view word;   // In settings and options.
     bool store::retention_rule::*value;
+    bool meaning = true; // The value that the word stands for, which is not the default.
 };
 
 inline constexpr std::array<rule_flag, 3> rule_flags{{
-    {"guardConsumers", "guard-consumers", &store::retention_rule::guard_consumers},
+    {"guardConsumers", "even-unhandled", &store::retention_rule::guard_consumers, false},
     {"keepLatest", "keep-latest", &store::retention_rule::keep_latest},
     {"keepFromSnapshot", "keep-from-snapshot", &store::retention_rule::keep_from_snapshot},
 }};
+
+/// This word states the default.
+inline constexpr std::string_view guard_word = "guard-consumers";
 
 [[nodiscard]] inline bool trims_events(const store::retention_rule& rule) noexcept {
     return rule.count || rule.age || rule.bytes;

@@ -2,6 +2,7 @@
 // What the keeper shares with the rest of the process: the configuration's rules, the streams that
 // have changed, and what rules have removed. One per process; any thread.
 
+#include "retention/holds.hpp"
 #include "retention/rule.hpp"
 #include "retention/settings.hpp"
 
@@ -38,7 +39,8 @@ struct keeper_figures {
     std::size_t prefix_rules = 0;
     std::vector<sourced_rule> first_prefix_rules; // Few enough for a label each.
     std::uint64_t failures = 0;
-    std::int64_t delay_ms = 0; // For how long the most overdue stream has waited.
+    std::int64_t delay_ms = 0;    // For how long the most overdue stream has waited.
+    std::vector<hold> holds = {}; // Those of the leader, which can be another gateway.
 };
 
 class rule_registry {

@@ -76,9 +76,10 @@ void survey::record_age_scan(surveyed_stream& stream, std::int64_t cutoff) {
     const auto known = age_scans_.extract(found.info.stream);
     const bool is_valid = !known || known.mapped().epoch == bounds.epoch;
     const bool is_finished = found.old_through >= bounds.head || found.next_event_at >= cutoff;
+    // Only later is it known how far the consumers of patterns have come.
+    const auto handled = found.has_pattern_consumers ? bounds.horizon : found.handled_through;
     const bool is_held_back =
-        found.old_through - std::min(found.handled_through, found.before_snapshot) >=
-        short_age_scan;
+        found.old_through - std::min(handled, found.before_snapshot) >= short_age_scan;
     if (is_valid && (!is_finished || is_held_back))
         age_scans_[found.info.stream] = {bounds.epoch, cutoff, found.old_through};
     if (is_valid && is_finished) return;

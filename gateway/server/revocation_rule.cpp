@@ -48,7 +48,9 @@ boost::asio::awaitable<void> revocation_rule::ensure(store::deadline_t deadline)
     const auto page = co_await engine_.rules(false, default_.scope.name, 1, deadline);
     auto stored = rule_with_scope(page, default_.scope);
     // This happens only once, because a gateway without the setting stores the default again.
-    if (configured && stored == default_ && settings != checked_settings_) {
+    auto guarded = stored; // Earlier releases stored the default without the guard.
+    if (guarded) guarded->guard_consumers = true;
+    if (configured && guarded == default_ && settings != checked_settings_) {
         co_await engine_.remove_rule(default_.scope, deadline);
         stored.reset();
     }

@@ -6,6 +6,7 @@
 #include "store/open_store.hpp"
 #include "store/write_cache.hpp"
 
+#include <cstdlib>
 #include <string>
 
 namespace streamld::app {
@@ -33,6 +34,7 @@ std::unique_ptr<store::engine> open_store(const config& settings, store::store_o
     // SIGTERM ends the process at once during the start, which rolls a migration back.
     store::open_options options = settings.store;
     options.migration_watch = make_migration_logger();
+    options.checks_restore_marker = std::getenv(private_reader_variable) == nullptr;
     auto engine = store::open_engine(settings.store_url, options, &observer);
     store::write_cache* const cache = store::write_cache_of(*engine);
     if (const auto limit = memory_limit({}); limit && cache != nullptr)

@@ -11,6 +11,9 @@
 
 namespace streamld::app {
 
+/// A command that only reads a store sets this variable for its own gateway. It is not a setting.
+inline constexpr const char* private_reader_variable = "streamld_private_reader";
+
 /// Blocks until it is open; the service manager is told that this may take long. Throws
 /// store::error.
 [[nodiscard]] std::unique_ptr<store::engine>

@@ -17,7 +17,7 @@
 namespace streamld::store {
 
 struct capture_options {
-    bool is_gateway = false; // It leaves the retention rule alone, and gives up sooner on a lock.
+    bool is_gateway = false; // It saves no retention rule, and gives up sooner on a lock.
     std::stop_token stop;    // Makes the current call throw.
     job_watch watch;         // Receives the progress of a load, in rows.
 };

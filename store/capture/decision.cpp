@@ -11,15 +11,10 @@ namespace {
 /// A gateway does not undo what somebody has done on purpose, or what would happen again.
 std::string find_deliberate_cause(const capture_facts& facts) {
     if (facts.record.has_disabled_triggers) return "the triggers are disabled";
-    const bool keeps_rows = facts.target.keeps_latest && !facts.target.has_lossy_inner_rule;
-    for (const capture_problem& problem : facts.status.problems) {
+    for (const capture_problem& problem : facts.status.problems)
         if (problem.code == "queue-inaccessible" ||
             (problem.code == "stream-closed" && problem.makes_stale()))
             return problem.description();
-        if ((problem.code == "rows-trimmed" || problem.code == "stream-deleted") && !keeps_rows)
-            return problem.description() +
-                   ", and no retention rule with keepLatest protects the rows";
-    }
     return {};
 }
 

@@ -77,7 +77,6 @@ struct target_stream {
     bool is_closed = false;
     bool has_rule = false;
     bool keeps_latest = false;
-    bool has_lossy_inner_rule = false; // A rule for a part of the prefix lacks keepLatest.
     bool was_filtered = false; // An import has brought the rows of a capture with conditions.
 };
 

@@ -15,7 +15,10 @@ public:
     [[nodiscard]] std::string message(int value) const override {
         switch (static_cast<restore_cause>(value)) {
         case restore_cause::event_missing:
-            return "an event that this gateway has seen is missing or was replaced";
+            return "an event that a gateway has seen is missing or was replaced";
+        case restore_cause::store_copied:
+            return "the store is a copy; before you start a gateway on a complete copy, run "
+                   "`streamld restore --keep-epochs STORE` to avoid the gap";
         case restore_cause::timeline_changed:
             return "the server is on a new timeline, as after a failover or point-in-time recovery";
         case restore_cause::epochs_changed:

@@ -10,6 +10,7 @@ namespace streamld::store {
 
 enum class restore_cause : std::uint8_t {
     event_missing = 1,
+    store_copied,
     // Postgres only:
     timeline_changed,
     epochs_changed,

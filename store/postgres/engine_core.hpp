@@ -58,7 +58,7 @@ public:
     appender appends;
     transactions open_transactions{loop, connections, hooks};
     notifier peers{loop, connections};
-    restore_detector restores{observer, is_read_only()};
+    restore_detector restores{observer, options};
     standby_monitor standby{observer};
     capture_relay captures;
     const watch_services watching;

@@ -1,5 +1,6 @@
 #include "store/postgres/pattern_consumers.hpp"
 
+#include "store/postgres/libpq/index_plans.hpp"
 #include "store/postgres/write_transaction.hpp"
 
 namespace streamld::store::postgres {
@@ -18,16 +19,24 @@ boost::asio::awaitable<std::vector<pattern_consumer>> list_pattern_consumers(
     co_return rows.all<pattern_consumer>();
 }
 
-boost::asio::awaitable<std::vector<std::string>>
-list_consumed_patterns(connection& db, std::string prefix, deadline_t deadline) {
+boost::asio::awaitable<std::vector<pattern_consumer>> find_pattern_consumers(
+    connection& db,
+    std::vector<std::string> names,
+    pattern_consumer after,
+    std::size_t limit,
+    deadline_t deadline
+) {
+    // IS TRUE makes the planner look up each row in a hash table of the prefixes.
     constexpr const char* sql = R"(
-        SELECT DISTINCT pattern
+        SELECT pattern, name, position
         FROM streamld.pattern_consumer
-        WHERE starts_with(pattern, $1) OR starts_with($1, split_part(pattern, '*', 1))
-        ORDER BY pattern
-        LIMIT 1000)";
-    const result rows = co_await ask(db, query(sql, prefix), deadline);
-    co_return rows.all<std::string>();
+        WHERE (pattern, name) > ($2, $3) AND (split_part(pattern, '*', 1) IN (
+            SELECT left(stream, generate_series(0, length(stream))) FROM unnest($1::text[]) AS stream)) IS TRUE
+        ORDER BY pattern, name
+        LIMIT $4)";
+    query select(sql, names, after.pattern, after.consumer, limit);
+    const result rows = co_await ask_with_index_plans(db, std::move(select), deadline);
+    co_return rows.all<pattern_consumer>();
 }
 
 boost::asio::awaitable<bool> save_pattern_consumer(

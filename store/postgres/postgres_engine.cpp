@@ -199,6 +199,10 @@ public:
         return lane_.run_write<&claim_retention_lease>(deadline, hooks(), std::move(claim));
     }
 
+    awaitable<std::vector<std::string>> leader_reports(deadline_t deadline) override {
+        return lane_.run_read<&list_leader_reports>(deadline);
+    }
+
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
         return run_update(set_rule_query(rule), deadline);
     }
@@ -279,9 +283,15 @@ public:
         );
     }
 
-    awaitable<std::vector<std::string>>
-    consumed_patterns(std::string prefix, deadline_t deadline) override {
-        return lane_.run_read<&list_consumed_patterns>(deadline, std::move(prefix));
+    awaitable<std::vector<pattern_consumer>> pattern_consumers_of(
+        std::vector<std::string> names,
+        pattern_consumer after,
+        std::size_t limit,
+        deadline_t deadline
+    ) override {
+        return lane_.run_read<&find_pattern_consumers>(
+            deadline, std::move(names), std::move(after), limit
+        );
     }
 
     awaitable<bool> save_pattern_consumer(

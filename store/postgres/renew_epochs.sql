@@ -1,6 +1,6 @@
 -- Renews every stream's epoch, unless another process has done so since the renewal $1, and counts
 -- the streams. `meta` keeps the ID of the transaction that did it. A row that a dump brought was
--- written by a different transaction, and does not count.
+-- written by a different transaction, and does not count; see watch/database_state.sql.
 PREPARE renew_epochs (text, text) AS
 WITH noted AS (
     INSERT INTO streamld.meta (key, value)
@@ -8,7 +8,8 @@ WITH noted AS (
     WHERE NOT EXISTS (
         SELECT 1
         FROM streamld.meta
-        WHERE CASE WHEN key = 'epochs_renewed' THEN xmin = value::xid8::xid AND value::xid8 > $1::text::xid8 END)
+        WHERE CASE WHEN key = 'epochs_renewed' THEN xmin = value::xid8::xid AND value::xid8 > $1::text::xid8 END
+            AND NOT EXISTS (SELECT 1 FROM streamld.meta AS other WHERE other.key = 'schema_version' AND other.xmin = meta.xmin))
     ON CONFLICT (key) DO UPDATE
     SET value = excluded.value
     RETURNING key

@@ -1,5 +1,7 @@
 #include "store/sqlite/pattern_consumers.hpp"
 
+#include <algorithm>
+
 namespace streamld::store::sqlite {
 
 std::vector<pattern_consumer> list_pattern_consumers(
@@ -14,14 +16,27 @@ std::vector<pattern_consumer> list_pattern_consumers(
     return db.all<pattern_consumer>(sql, pattern, from, limit);
 }
 
-std::vector<std::string> list_consumed_patterns(connection& db, const std::string& prefix) {
+std::vector<pattern_consumer> find_pattern_consumers(
+    connection& db,
+    const std::vector<std::string>& names,
+    const pattern_consumer& after,
+    std::size_t limit
+) {
     constexpr const char* sql = R"(
-        SELECT DISTINCT pattern
+        SELECT pattern, name, position
         FROM streamld_pattern_consumer
-        WHERE instr(pattern, ?1) = 1 OR instr(?1, substr(pattern, 1, instr(pattern || '*', '*') - 1)) = 1
-        ORDER BY pattern
-        LIMIT 1000)";
-    return db.all<std::string>(sql, prefix);
+        WHERE (pattern, name) > (?1, ?2)
+        ORDER BY pattern, name)";
+    std::vector<pattern_consumer> found;
+    for (const auto row = db.query(sql, after.pattern, after.consumer);
+         found.size() < limit && row->step();) {
+        auto consumer = row->get<pattern_consumer>();
+        const auto prefix =
+            std::string_view(consumer.pattern).substr(0, consumer.pattern.find('*'));
+        const auto name = std::ranges::lower_bound(names, prefix);
+        if (name != names.end() && name->starts_with(prefix)) found.push_back(std::move(consumer));
+    }
+    return found;
 }
 
 bool save_pattern_consumer(

@@ -10,7 +10,12 @@ namespace streamld::store::sqlite {
 std::vector<pattern_consumer> list_pattern_consumers(
     connection& db, const std::string& pattern, const std::string& from, std::size_t limit
 );
-std::vector<std::string> list_consumed_patterns(connection& db, const std::string& prefix);
+std::vector<pattern_consumer> find_pattern_consumers(
+    connection& db,
+    const std::vector<std::string>& names,
+    const pattern_consumer& after,
+    std::size_t limit
+);
 bool save_pattern_consumer(
     connection& db, const pattern_consumer& saved, const std::string& expected
 );

@@ -16,6 +16,7 @@
 #include "store/sqlite/retention/retention_batch.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/schema/prepare_database.hpp"
+#include "store/sqlite/watch/restore_marker.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 #include "store/sqlite/writer.hpp"
 #include "store/write_cache.hpp"
@@ -59,7 +60,8 @@ public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
           settings_(prepare_database(path, options)), files_(settings_),
-          space_(settings_.path, incidents_), watcher_(services_, options.poll_interval),
+          space_(settings_.path, incidents_), marker_(services_, options.checks_restore_marker),
+          watcher_(services_, options.poll_interval),
           checkpointer_(settings_, options.wal_bytes_max, incidents_, files_, space_),
           writer_(services_, options, signals()),
           readers_(make_readers(services_, options.readers), waiting_reads_max) {
@@ -221,9 +223,15 @@ public:
         );
     }
 
-    awaitable<std::vector<std::string>>
-    consumed_patterns(std::string prefix, deadline_t deadline) override {
-        return run_read<&list_consumed_patterns>(deadline, std::move(prefix));
+    awaitable<std::vector<pattern_consumer>> pattern_consumers_of(
+        std::vector<std::string> names,
+        pattern_consumer after,
+        std::size_t limit,
+        deadline_t deadline
+    ) override {
+        return run_read<&find_pattern_consumers>(
+            deadline, std::move(names), std::move(after), limit
+        );
     }
 
     awaitable<bool> save_pattern_consumer(
@@ -292,6 +300,10 @@ public:
     /// make the application's own transactions fail.
     awaitable<bool> claim_leadership(leader_claim /*claim*/, deadline_t /*deadline*/) override {
         co_return true;
+    }
+
+    awaitable<std::vector<std::string>> leader_reports(deadline_t /*deadline*/) override {
+        co_return std::vector<std::string>();
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
@@ -448,6 +460,7 @@ private:
         writer_.stop();
         readers_.stop();
         watcher_.stop();
+        marker_.stop();
         checkpointer_.stop();
         files_.release();
     }
@@ -459,6 +472,7 @@ private:
     held_files files_;
     space_reserve space_;
     engine_services services_{settings_, observer_, incidents_, files_};
+    restore_marker marker_;
     watcher watcher_;
     checkpointer checkpointer_;
     writer writer_;

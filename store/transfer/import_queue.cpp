@@ -60,7 +60,12 @@ void import_queue::push(std::vector<import_step> steps) {
     for (const import_step& step : steps) {
         const extent line{run.bytes.size() + sizeof(step_header), step.line.size()};
         const step_header header{
-            step.position, step.action, step.head, stream_lines[step.stream_line], line};
+            step.position,
+            step.action,
+            step.renews_epoch,
+            step.head,
+            stream_lines[step.stream_line],
+            line};
         if (&step == &steps.front()) run.next = header;
         append(header);
         run.bytes += step.line;
@@ -85,7 +90,7 @@ import_step import_queue::pop() {
         memory_bytes_ -= run.bytes.size();
     else
         runs_.insert(std::move(node));
-    return {step.position, step.action, step.head, stream_line_, line_};
+    return {step.position, step.action, step.head, stream_line_, line_, step.renews_epoch != 0};
 }
 
 void import_queue::move_to_file(sorted_run& run) {

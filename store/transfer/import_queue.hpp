@@ -10,7 +10,7 @@
 
 namespace streamld::store {
 
-enum class import_action : std::int64_t {
+enum class import_action : std::int32_t {
     store_line,
     delete_predecessor, // Records the deletion in the stream's line.
     set_bounds,         // Creates the stream, and raises its head to the horizon.
@@ -25,6 +25,7 @@ struct import_step {
     offset_t head = 0;            // Of the stream in the target, before this step.
     std::string_view stream_line; // Empty if the step does not belong to a stream.
     std::string_view line;
+    bool renews_epoch = false; // See import_writer::renewed_epoch().
 };
 
 class import_queue {
@@ -54,6 +55,7 @@ private:
     struct step_header {
         std::int64_t position = -1; // -1 marks the end of the run.
         import_action action = import_action::store_line;
+        std::int32_t renews_epoch = 0; // A bool would leave uninitialized bytes in the file.
         offset_t head = 0;
         extent stream_line;
         extent line;

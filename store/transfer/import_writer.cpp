@@ -1,5 +1,7 @@
 #include "store/transfer/import_writer.hpp"
 
+#include "store/common/encoding.hpp"
+#include "store/common/epoch.hpp"
 #include "store/common/secret.hpp"
 
 #include <algorithm>
@@ -10,17 +12,26 @@ namespace {
 
 constexpr std::size_t import_batch_bytes = std::size_t{8} << 20;
 constexpr std::size_t import_step_overhead_bytes = 512;
+constexpr const char* epoch_salt_key = "import_salt";
 
 } // namespace
 
 import_writer::import_writer(carrier& to, const export_header& header)
     : to_(to), origins_(header.origins), journal_(to.journal()), committed_head_(journal_.head),
+      epoch_salt_(to.note(epoch_salt_key)), has_saved_salt_(!epoch_salt_.empty()),
       unwritten_safeguards_(header.safeguards) {
+    if (!has_saved_salt_) epoch_salt_ = new_secret();
     // In the second case, the target is an earlier state of the source.
     keeps_positions_ = journal_.head == 0 || has_position(origins_, journal_.epoch, journal_.head);
     for (const journal_origin& origin : origins_of(journal_))
         if (origin.through == journal_.head && has_position(origins_, origin.epoch, origin.through))
             keeps_positions_ = true;
+}
+
+std::string import_writer::renewed_epoch(const std::string& source) const {
+    sha256 sum;
+    sum.add(epoch_salt_ + source);
+    return (std::string(renewed_epoch_prefix) + to_hex(sum.finish())).substr(0, source.size());
 }
 
 void import_writer::apply(const import_step& step) {
@@ -59,6 +70,7 @@ stream_piece& import_writer::piece_for(const import_step& step) {
     piece.stream = std::get<exported_stream>(parse_export_line(step.stream_line)).info;
     piece.stream.bounds.head = piece.expected_head = step.head;
     piece.stream.bounds.is_closed = false;
+    if (step.renews_epoch) piece.stream.bounds.epoch = renewed_epoch(piece.stream.bounds.epoch);
     return piece;
 }
 
@@ -119,6 +131,7 @@ void import_writer::add_entry(
 
 void import_writer::write_batch() {
     if (!std::exchange(is_in_transaction_, true)) to_.begin();
+    if (!std::exchange(has_saved_salt_, true)) to_.write_note(epoch_salt_key, epoch_salt_);
     // The safeguards commit with the first events, because the target may already have rules.
     for (const std::string& key : std::exchange(unwritten_safeguards_, {}))
         to_.write_note(key, "1");

@@ -18,6 +18,11 @@ public:
     /// Must not be called between two events of one journal entry.
     void commit();
 
+    /// The epoch that replaces one of the source. It is the same whenever an import into this store
+    /// is repeated, but another store gets a different one, as the second restore of an export
+    /// must.
+    [[nodiscard]] std::string renewed_epoch(const std::string& source) const;
+
     [[nodiscard]] std::uint64_t events() const noexcept { return events_; }
 
 private:
@@ -35,6 +40,8 @@ private:
     std::int64_t committed_head_;
     bool keeps_positions_ = false; // The target's journal is a prefix of the source's.
     bool is_in_transaction_ = false;
+    std::string epoch_salt_;
+    bool has_saved_salt_ = false;
     std::set<std::string> unwritten_safeguards_;
     std::vector<journal_entry> entries_; // Of the current transaction.
     transfer_batch batch_;

@@ -26,7 +26,9 @@ error different_events(const std::string& stream) {
     );
 }
 
-void require_same_history(const stream_info& stream, const stream_bounds& target) {
+void require_same_history(
+    const stream_info& stream, const stream_bounds& target, const std::string& epoch
+) {
     const stream_bounds& source = stream.bounds;
     if (!target.exists && target.head > source.floor())
         throw import_conflict(
@@ -34,7 +36,7 @@ void require_same_history(const stream_info& stream, const stream_bounds& target
             "was deleted in the store, and its sequence numbers cannot be reused. Import into "
             "another store"
         );
-    if (target.exists && target.head > 0 && target.epoch != source.epoch)
+    if (target.exists && target.head > 0 && target.epoch != epoch)
         throw different_events(stream.stream);
     if ((target.is_closed && source.head > target.head) ||
         (source.is_closed && target.head > source.head))
@@ -47,8 +49,8 @@ void require_same_history(const stream_info& stream, const stream_bounds& target
 
 class importer {
 public:
-    importer(export_reader& from, carrier& to, const job_watch& watch)
-        : reader_(from), to_(to), watch_(watch), writer_(to, from.header()) {}
+    importer(export_reader& from, carrier& to, const job_watch& watch, epoch_policy epochs)
+        : reader_(from), to_(to), watch_(watch), epochs_(epochs), writer_(to, from.header()) {}
 
     move_report run() {
         for (bool is_end = false; !is_end;) {
@@ -75,6 +77,7 @@ private:
         offset_t head = 0;            // In the target, after the steps so far.
         offset_t skipped_through = 0; // The target needs no event up to here.
         std::int64_t position = 0;    // Of the last step.
+        bool renews_epoch = false;
     };
 
     /// Returns true for the last block.
@@ -104,7 +107,9 @@ private:
     void add_step(import_action action, std::int64_t position = 0) {
         stream_->position = std::max(stream_->position, position);
         const auto line = action == import_action::store_line ? line_ : std::string_view();
-        steps_.push_back({stream_->position, action, stream_->head, stream_->line, line});
+        steps_.push_back(
+            {stream_->position, action, stream_->head, stream_->line, line, stream_->renews_epoch}
+        );
     }
 
     /// Returns true if the deletion must be recorded in the target.
@@ -119,8 +124,17 @@ private:
         const stream_state& state = targets_[next_target_++];
         const stream_bounds& target = state.info.bounds;
         const stream_bounds& source = stream.info.bounds;
-        require_same_history(stream.info, target);
-        stream_ = {stream, line_, target, target.head, target.head};
+        const std::string renewed = writer_.renewed_epoch(source.epoch);
+        if (epochs_ == epoch_policy::keep && target.epoch == renewed)
+            throw import_conflict(
+                stream.info.stream,
+                "got a new epoch in an earlier import; omit --keep-epochs, or import into a new "
+                "store"
+            );
+        // A stream that has the source's epoch already has its history.
+        const bool renews = epochs_ == epoch_policy::renew && target.epoch != source.epoch;
+        require_same_history(stream.info, target, renews ? renewed : source.epoch);
+        stream_ = {stream, line_, target, target.head, target.head, 0, renews};
         if (stream.deletion && plan_deletion(*stream.deletion, state)) {
             add_step(import_action::delete_predecessor, stream.deletion->position);
             stream_->head = stream.deletion->head;
@@ -218,6 +232,7 @@ private:
     export_reader& reader_;
     carrier& to_;
     const job_watch& watch_;
+    const epoch_policy epochs_;
     export_validator validator_{reader_};
     import_queue queue_;
     import_writer writer_;
@@ -238,8 +253,9 @@ private:
 
 } // namespace
 
-move_report import_streams(export_reader& from, carrier& to, const job_watch& watch) {
-    return importer(from, to, watch).run();
+move_report
+import_streams(export_reader& from, carrier& to, const job_watch& watch, epoch_policy epochs) {
+    return importer(from, to, watch, epochs).run();
 }
 
 } // namespace streamld::store

@@ -35,7 +35,7 @@ SUBJECTS = {
         "watch": ["capture", "read", "schema"],
         "append": ["capture", "read", "schema", "watch"],
         "retention": ["append", "capture", "read", "schema"],
-        "admin": ["append", "read", "retention", "schema"],
+        "admin": ["append", "read", "retention", "schema", "watch"],
     },
 }
 

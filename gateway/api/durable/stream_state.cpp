@@ -2,6 +2,7 @@
 
 #include "api/read/replica_wait.hpp"
 #include "base/moment.hpp"
+#include "retention/pattern_guard.hpp"
 #include "store/attributed.hpp"
 #include "store/retention_store.hpp"
 
@@ -20,15 +21,21 @@ bool is_expired(const store::described_stream& found) {
            *found.rule->expire_at <= present_moment();
 }
 
-boost::asio::awaitable<bool> is_exempt_from_expiry(exchange& request, std::int64_t expire_at) {
+boost::asio::awaitable<bool>
+is_exempt_from_expiry(exchange& request, const store::retention_rule& rule) {
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
-    streams.front().rule.expire_at = expire_at;
+    streams.front().rule.expire_at = rule.expire_at;
     const read_queue::slot engine = co_await request.take_read_slot();
-    auto& retention = store::retention_store_of(*engine);
+    auto& rules = store::retention_store_of(*engine);
     const auto states =
-        co_await retention.inspect(std::move(streams), present_moment(), request.deadline());
-    co_return states.front().is_protected || states.front().is_needed_by_capture;
+        co_await rules.inspect(std::move(streams), present_moment(), request.deadline());
+    retention::findings found{states.front()};
+    if (found.is_protected || found.is_needed_by_capture) co_return true;
+    if (!rule.guard_consumers) co_return false;
+    std::vector<retention::findings*> one{&found};
+    co_await retention::find_pattern_consumers(*engine, std::move(one), request.deadline());
+    co_return found.pattern_handled_through < found.info.bounds.head;
 }
 
 boost::asio::awaitable<store::described_stream>
@@ -38,7 +45,7 @@ describe_unexpired(exchange& request, std::vector<std::string> attributes) {
         if (!is_expired(found)) co_return found;
         // Only the primary knows whether the stream was renewed, and its deletion will arrive.
         if (is_replica(request.shard)) co_return found;
-        const bool is_exempt = co_await is_exempt_from_expiry(request, *found.rule->expire_at);
+        const bool is_exempt = co_await is_exempt_from_expiry(request, *found.rule);
         if (is_exempt) co_return found;
         store::delete_request removal;
         removal.stream = request.names[0];

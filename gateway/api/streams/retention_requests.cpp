@@ -55,13 +55,18 @@ void append_stream_preview(
     std::string& out, const retention::stream_preview& preview, const access& rights
 ) {
     std::string consumers = "[";
-    for (const store::consumer_offset& each : preview.lagging_consumers) {
-        if (!rights.may_use_consumer(preview.stream, each.consumer, auth::right::admin)) continue;
+    for (const retention::lagging_consumer& each : preview.lagging_consumers) {
+        const bool is_visible =
+            each.pattern.empty()
+                ? rights.may_use_consumer(preview.stream, each.consumer, auth::right::admin)
+                : rights.may_use_consumer(each.pattern, each.consumer, auth::right::admin) ||
+                      rights.may_monitor_consumer(each.pattern, each.consumer);
+        if (!is_visible) continue;
         if (consumers.size() > 1) consumers += ',';
-        json_object(consumers)
-            .text("consumer", each.consumer)
-            .number("offset", each.offset)
-            .close();
+        json_object entry(consumers);
+        entry.text("consumer", each.consumer).number("offset", each.offset);
+        if (!each.pattern.empty()) entry.text("match", each.pattern);
+        entry.close();
     }
     json_object object(out);
     object.text("stream", preview.stream)
@@ -100,16 +105,6 @@ rule_warnings(exchange& request, retention::proposed_change change) {
             " has keyed events, and the rule can delete the newest event of a key; "
             "to keep those events, set keepLatest (--keep-latest)"
         );
-    if (change.rule && change.rule->guard_consumers) {
-        const auto pattern = co_await retention::find_unguarded_pattern(*engine, change.scope);
-        if (pattern)
-            warnings.push_back(
-                "the pattern " + *pattern +
-                " has a consumer, which guardConsumers (--guard-consumers) does not protect; the "
-                "rule "
-                "can delete events before that consumer has processed them"
-            );
-    }
     co_return warnings.empty() ? "" : json_array_of(warnings);
 }
 
@@ -186,8 +181,6 @@ answer_t get_rule(exchange& request) {
     // The warnings concern only this stream, even if the rule is for a prefix.
     retention::proposed_change as_own_rule{{stream, false}, effective->rule};
     as_own_rule.rule->scope = as_own_rule.scope;
-    // Any subscriber can read a rule, but only an administrator should learn of others' patterns.
-    as_own_rule.rule->guard_consumers = false;
     const std::string warnings = co_await rule_warnings(request, as_own_rule);
     append_rule(response.body, *effective, request.shared.retention_rules, warnings);
     co_return response;

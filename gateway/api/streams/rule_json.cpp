@@ -99,8 +99,9 @@ void append_rule(
     object.text(scope_member(rule.scope), rule.scope.name);
     for (const auto& limit : rule_limits)
         if (const auto value = rule.*limit.value) object.number(limit.member, *value);
+    // Earlier releases omit a false guardConsumers, so it is stated either way.
     for (const auto& flag : rule_flags)
-        if (rule.*flag.value) object.boolean(flag.member, true);
+        if (rule.*flag.value || !flag.meaning) object.boolean(flag.member, rule.*flag.value);
     if (!warnings.empty()) object.raw("warnings", warnings);
 
     const auto removed = registry.removed_by(which);

@@ -28,9 +28,10 @@ constexpr std::string_view connection_help =
 std::unique_ptr<private_gateway> serve_store(invocation& call) {
     if (!call.has("store")) return nullptr;
     if (call.has("url")) throw usage_error("use either --store or --url, not both");
-    const bool only_reads =
-        call.definition.only_reads != nullptr && call.definition.only_reads(call);
-    auto started = std::make_unique<private_gateway>(call.text("store"), only_reads);
+    const command& definition = call.definition;
+    store_use use = definition.only_follows ? store_use::following : store_use::writing;
+    if (definition.only_reads != nullptr && definition.only_reads(call)) use = store_use::reading;
+    auto started = std::make_unique<private_gateway>(call.text("store"), use);
     call.values["url"] = {started->url()};
     call.values["token-file"] = {started->token_file()};
     return started;

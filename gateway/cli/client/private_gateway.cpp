@@ -1,5 +1,6 @@
 #include "cli/client/private_gateway.hpp"
 
+#include "server/store_start.hpp"
 #include "store/common/secret.hpp"
 #include "store/maintenance.hpp"
 #include "store/open_store.hpp"
@@ -93,13 +94,13 @@ std::string migrated_copy(const std::string& store, const std::string& folder) {
 
 } // namespace
 
-private_gateway::private_gateway(const std::string& store, bool only_reads) {
+private_gateway::private_gateway(const std::string& store, store_use use) {
     require_store(store);
     folder_ = new_private_folder();
     try {
-        const bool needs_copy =
-            only_reads && !store::is_postgres_url(store) && store::needs_migration(store);
-        start(needs_copy ? migrated_copy(store, folder_) : store);
+        const bool needs_copy = use == store_use::reading && !store::is_postgres_url(store) &&
+                                store::needs_migration(store);
+        start(needs_copy ? migrated_copy(store, folder_) : store, use);
     } catch (...) {
         end();
         throw;
@@ -110,7 +111,7 @@ private_gateway::~private_gateway() {
     end();
 }
 
-void private_gateway::start(const std::string& store) {
+void private_gateway::start(const std::string& store, store_use use) {
     std::ofstream{token_file()} << store::new_secret()
                                 << R"( {"publish":["*"],"subscribe":["*"],"admin":true})"
                                 << "\n";
@@ -124,7 +125,9 @@ void private_gateway::start(const std::string& store) {
     for (std::string& word : words)
         arguments.push_back(word.data());
     arguments.push_back(nullptr);
-    const std::vector<char*> variables = environment_without_settings();
+    std::vector<char*> variables = environment_without_settings();
+    std::string reader_mark = std::string(private_reader_variable) + "=1";
+    if (use != store_use::writing) variables.insert(variables.begin(), reader_mark.data());
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0)
         throw std::system_error(errno, std::generic_category(), "cannot create a pipe");

@@ -8,12 +8,15 @@
 
 namespace streamld::app {
 
+/// Only a command that writes renews the epochs of a restored store. One that reads is served a
+/// SQLite file in an older format from a migrated temporary copy.
+enum class store_use { reading, following, writing };
+
 class private_gateway {
 public:
     /// Returns when it serves. Throws std::runtime_error; why a store cannot be used, the gateway
-    /// says itself on standard error. With `only_reads`, it serves a SQLite file in an older format
-    /// from a migrated temporary copy.
-    private_gateway(const std::string& store, bool only_reads);
+    /// says itself on standard error.
+    private_gateway(const std::string& store, store_use use);
     private_gateway(const private_gateway&) = delete;
     private_gateway& operator=(const private_gateway&) = delete;
     ~private_gateway();
@@ -24,7 +27,7 @@ public:
     [[nodiscard]] std::string token_file() const { return folder_ + "/tokens"; }
 
 private:
-    void start(const std::string& store);
+    void start(const std::string& store, store_use use);
     void end() noexcept;
 
     std::string folder_; // For the token and the copy.

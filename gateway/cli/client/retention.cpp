@@ -31,8 +31,8 @@ constexpr std::string_view retention_help =
     "\n"
     "examples:\n"
     "  streamld retention\n"
-    "  streamld retention orders --count 100000 --guard-consumers --dry-run\n"
-    "  streamld retention orders --count 100000 --guard-consumers\n"
+    "  streamld retention orders --count 100000 --dry-run\n"
+    "  streamld retention orders --count 100000\n"
     "  streamld retention prices --age 1h --keep-latest\n"
     "  streamld retention 'job.*' --bytes 10MB --expire-after 7d\n"
     "  streamld retention 'job.*' --remove\n"
@@ -46,8 +46,8 @@ constexpr std::string_view retention_help =
     "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
     "  --close-after DURATION   close a stream as abandoned, and keep its events, when it has\n"
     "                           had no new event for this long\n"
-    "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
-    "                           exceed a limit\n"
+    "  --even-unhandled         delete events even if a consumer has not processed them\n"
+    "  --guard-consumers        keep such events, even if they exceed a limit (the default)\n"
     "  --keep-latest            keep the newest event of each key for from=latest readers,\n"
     "                           even if it exceeds a limit\n"
     "  --tombstone-age DURATION\n"
@@ -77,12 +77,17 @@ std::optional<new_rule> read_new_rule(const invocation& call) {
     if (limits.contains("tombstoneAge") && !call.has("keep-latest"))
         throw usage_error("--tombstone-age requires --keep-latest");
     const bool has_limit = limits.size() > limits.count("tombstoneAge");
+    if (call.has("guard-consumers") && call.has("even-unhandled"))
+        throw usage_error("--guard-consumers and --even-unhandled cannot be combined");
+    if (call.has("guard-consumers") && !has_limit)
+        throw usage_error("--guard-consumers requires a limit, such as --count 1000");
+    if (has_limit) limits["guardConsumers"] = true; // Gateways of earlier releases need this.
     for (const auto& flag : retention::rule_flags) {
         const std::string option(flag.word);
         if (!call.has(option)) continue;
         if (!has_limit)
             throw usage_error("--" + option + " requires a limit, such as --count 1000");
-        limits[flag.member] = true;
+        limits[flag.member] = flag.meaning;
     }
     if (limits.empty() && !call.has("keep-all")) return std::nullopt;
     return new_rule{boost::json::serialize(limits)};
@@ -95,7 +100,7 @@ store::retention_rule rule_in(const boost::json::object& answer) {
         if (const auto* const value = answer.if_contains(limit.member))
             rule.*limit.value = value->as_int64();
     for (const auto& flag : retention::rule_flags)
-        rule.*flag.value = answer.contains(flag.member);
+        rule.*flag.value = answer.contains(flag.member) && answer.at(flag.member) == true;
     return rule;
 }
 
@@ -121,7 +126,12 @@ std::string dropped_fields_warning(const boost::json::object& current, const new
     const boost::json::value fields = boost::json::parse(wanted.body);
     for (const auto& field : fields.as_object())
         dropped.erase(field.key());
-    const store::retention_rule rule = rule_in(dropped);
+    store::retention_rule rule = rule_in(dropped);
+    const store::retention_rule former = rule_in(current);
+    const auto* const guard = fields.as_object().if_contains("guardConsumers");
+    const bool starts_waiting = retention::has_limit(former) && !former.guard_consumers &&
+                                guard != nullptr && *guard == true;
+    rule.guard_consumers = !starts_waiting; // Only the opt-out is named.
     const std::string text = fields_text(rule, ' ');
     if (text.empty()) return {};
     return "streamld: warning: the new rule does not keep these settings of the rule for " +
@@ -154,7 +164,7 @@ command retention_command() {
         .synopsis = "[STREAMS]",
         .summary = "list, preview, set or remove retention rules",
         .help = std::string(retention_help),
-        .flags = {"keep-all", "remove", "dry-run", "json"},
+        .flags = {"guard-consumers", "keep-all", "remove", "dry-run", "json"},
         .operands_max = 1,
         .only_reads =
             [](const invocation& call) {

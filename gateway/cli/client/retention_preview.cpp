@@ -1,16 +1,19 @@
 #include "cli/client/retention_preview.hpp"
 
 #include "base/percent_encoding.hpp"
+#include "base/printable.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/table.hpp"
 #include "cli/common/command.hpp"
+#include "retention/holds.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 
 #include <cstdint>
 #include <iostream>
+#include <set>
 #include <string>
 
 namespace streamld::app {
@@ -75,6 +78,31 @@ std::string preview_json(const retention_preview& preview) {
     return text + boost::json::serialize(summary) + "\n";
 }
 
+std::string pattern_in(const boost::json::value& consumer) {
+    const auto* const pattern = consumer.as_object().if_contains("match");
+    return pattern == nullptr ? "" : std::string(pattern->as_string());
+}
+
+/// The commands that delete the first few consumers that hold something back.
+std::string removal_advice(const retention_preview& preview) {
+    constexpr std::size_t commands_max = 5;
+    std::set<std::string> commands;
+    for (const boost::json::value& stream : preview.streams) {
+        if (stream.at("held") == 0) continue;
+        for (const boost::json::value& each : stream.at("consumers").as_array())
+            if (commands.size() < commands_max)
+                commands.insert(retention::removal_command(
+                    {std::string(stream.at("stream").as_string()),
+                     pattern_in(each),
+                     std::string(each.at("consumer").as_string())}
+                ));
+    }
+    std::string text = commands.empty() ? "" : "If a consumer is no longer used, delete it:\n";
+    for (const std::string& command : commands)
+        text += "  " + printable(command) + "\n";
+    return text;
+}
+
 std::vector<std::string> preview_row(const boost::json::object& stream) {
     std::vector<std::string> row{std::string{stream.at("stream").as_string()}};
     for (const char* const field : {"events", "kept", "held"})
@@ -88,8 +116,9 @@ std::vector<std::string> preview_row(const boost::json::object& stream) {
     std::string consumers;
     for (const boost::json::value& each : stream.at("consumers").as_array())
         consumers += (consumers.empty() ? "" : ", ") +
-                     std::string{each.at("consumer").as_string()} + " (offset " +
-                     std::to_string(each.at("offset").as_int64()) + ")";
+                     std::string{each.at("consumer").as_string()} +
+                     (each.as_object().contains("match") ? " of " + pattern_in(each) : "") +
+                     " (offset " + std::to_string(each.at("offset").as_int64()) + ")";
     row.push_back(consumers);
     return row;
 }
@@ -116,7 +145,8 @@ std::string preview_text(const retention_preview& preview) {
                 " would also be deleted.\n";
     if (const std::int64_t held = preview.sum("held"); held + preview.count("expiryHeld") > 0)
         text += "Consumers hold back the deletion of " +
-                events_and_streams(held, preview.count("expiryHeld")) + ".\n";
+                events_and_streams(held, preview.count("expiryHeld")) + ".\n" +
+                removal_advice(preview);
     if (const std::int64_t closed = preview.count("closes"); closed > 0)
         text += counted(closed, "stream") + " would be closed now as abandoned.\n";
     return text + "This was a dry run. Nothing was changed.\n";

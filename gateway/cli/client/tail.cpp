@@ -306,6 +306,7 @@ command tail_command() {
         .summary = "print events as they are published",
         .help = std::string(tail_help),
         .flags = {"match"},
+        .only_follows = true,
         .run = &run_tail,
     });
 }

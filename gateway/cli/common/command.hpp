@@ -49,6 +49,7 @@ struct command {
     // True if this invocation changes nothing and does not wait for changes, so a copy can serve
     // it.
     bool (*only_reads)(const invocation&) = nullptr;
+    bool only_follows = false;                      // It publishes nothing, but waits for changes.
     std::function<int(const invocation&)> run = {}; // Returns the exit status, or throws.
 };
 

@@ -10,15 +10,15 @@ namespace {
 
 constexpr std::string_view restore_help =
     "usage: streamld restore STORE BACKUP [options]\n"
-    "       streamld restore STORE\n"
+    "       streamld restore STORE [--keep-epochs]\n"
     "\n"
     "Replaces a SQLite store with a backup in one atomic step, even while gateways are running.\n"
     "Events that were published after the backup are removed from the store. Their sequence\n"
     "numbers will be reused, so every stream gets a new epoch and subscribers receive a gap.\n"
     "The command keeps a copy of the replaced store and prints its file name.\n"
     "\n"
-    "Without BACKUP, the command only gives every stream a new epoch. Run this form after you\n"
-    "restore a store in another way, such as a file copy, pg_restore or point-in-time recovery.\n"
+    "Without BACKUP, the command only gives every stream a new epoch. A gateway does that itself\n"
+    "after cp or pg_restore, but cannot detect that a snapshot of the disk was restored.\n"
     "\n"
     "arguments:\n"
     "  STORE   sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
@@ -28,7 +28,9 @@ constexpr std::string_view restore_help =
     "  streamld restore sqlite:/var/lib/streamld/streamld.db copy.db\n"
     "\n"
     "options:\n"
-    "  --discard  do not keep a copy of the replaced store\n";
+    "  --discard      do not keep a copy of the replaced store\n"
+    "  --keep-epochs  declare that STORE is a complete copy of a stopped store, so that the next\n"
+    "                 gateway keeps its epochs and subscribers resume without a gap\n";
 
 int put_back(const invocation& call) {
     store::restore_report report;
@@ -47,6 +49,13 @@ int put_back(const invocation& call) {
 }
 
 int run_restore(const invocation& call) {
+    if (call.has("keep-epochs")) {
+        if (!call.operands.empty())
+            throw usage_error("--keep-epochs cannot be used with a backup, which can lack events");
+        store::keep_epochs(call.text("store"));
+        std::cout << "The next gateway will keep the epochs of this store\n";
+        return exit_done;
+    }
     if (!call.operands.empty()) return put_back(call);
     const auto streams = store::renew_epochs(call.text("store"));
     std::cout << counted(streams, "stream")
@@ -62,7 +71,7 @@ command restore_command() {
         .synopsis = "STORE [FILE]",
         .summary = "restore a store from a backup",
         .help = std::string(restore_help),
-        .flags = {"discard"},
+        .flags = {"discard", "keep-epochs"},
         .operands_max = 1,
         .run = &run_restore,
     });

@@ -73,4 +73,18 @@ std::optional<journal_position> parse_position(std::string_view text) {
     return position;
 }
 
+std::optional<journal_place>
+resolve_position(const store::journal_page& journal, std::string_view text) {
+    auto position = parse_position(text);
+    if (!position) return std::nullopt;
+    if (position->epoch.empty()) return position->place;
+    journal_position current;
+    current.epoch = journal.epoch;
+    current.origins = store::origins_of(journal);
+    adopt_position(*position, current);
+    if (position->epoch != journal.epoch || position->place.entry > journal.head)
+        return std::nullopt;
+    return position->place;
+}
+
 } // namespace streamld

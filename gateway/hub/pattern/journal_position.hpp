@@ -60,4 +60,8 @@ void adopt_position(journal_position& position, const journal_position& head);
 /// That form, or `0` for the beginning.
 [[nodiscard]] std::optional<journal_position> parse_position(std::string_view text);
 
+/// Returns the place of a saved position, or nothing unless the journal has it.
+[[nodiscard]] std::optional<journal_place>
+resolve_position(const store::journal_page& journal, std::string_view text);
+
 } // namespace streamld

@@ -258,6 +258,9 @@ private:
 
     void check_belongings() {
         report_.consumers = count_rows("consumer");
+        if (report_.schema_version == current_format)
+            report_.consumers +=
+                db_.ask("SELECT count(*) FROM streamld.pattern_consumer").one<std::uint64_t>();
         report_.idempotency_keys = count_rows("idempotency");
         for (const auto& [stream, consumer] :
              db_.ask(wrong_offsets).all<std::string, consumer_offset>())

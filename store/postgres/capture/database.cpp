@@ -47,7 +47,6 @@ ORDER BY array_position(c.conkey, a.attnum))";
 
 constexpr const char* inspect_target_stream = R"(
 SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed AND NOT $3, r.name IS NOT NULL, r.keep_latest,
-    $3 AND EXISTS (SELECT 1 FROM streamld.retention_rule WHERE name > $1 AND name < $2 AND NOT keep_latest),
     EXISTS (SELECT 1 FROM streamld.meta WHERE key COLLATE "C" >= 'filtered_capture:' || $1 AND key COLLATE "C" < 'filtered_capture:' || $2)
 FROM (SELECT) AS always
 LEFT JOIN (

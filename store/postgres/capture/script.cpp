@@ -31,18 +31,27 @@ std::string spec_sql(const capture_plan& plan) {
            text_literal(conditions_json(plan.conditions)) + ")::streamld.capture_spec";
 }
 
-std::string retention_rule_sql(const capture_plan& plan) {
+/// Earlier releases saved the default rule without the guard. The key in `meta` makes this run
+/// once, so that a later opt-out stays. A gateway's role can change a rule only through the
+/// function.
+std::string rule_guard_sql(const capture_plan& plan) {
     const std::string scope = text_literal(plan.streams().low);
-    std::string sql;
-    if (plan.is_template())
-        sql = "UPDATE streamld.retention_rule SET keep_latest = true WHERE starts_with(name, " +
-              scope + ");\n";
-    return sql +
-           "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
+    return "INSERT INTO streamld.meta (key, value) VALUES ('capture_guarded:' || " + scope +
+           ", '1') ON CONFLICT DO NOTHING;\nPERFORM streamld.set_retention(" +
+           (plan.is_template() ? "prefix" : "stream") +
+           " => name, age => age, guard_consumers => true, keep_latest => true)\n"
+           "FROM streamld.retention_rule\nWHERE FOUND AND is_prefix = " +
+           boolean_literal(plan.is_template()) + " AND name = " + scope +
+           " AND age = 86400 AND keep_latest AND NOT keep_from_snapshot\n"
+           "    AND coalesce(count, bytes, expire_after, expire_at, tombstone_age, close_after) IS "
+           "NULL;\n";
+}
+
+std::string retention_rule_sql(const capture_plan& plan) {
+    return "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
            "keep_latest)\nVALUES (" +
-           boolean_literal(plan.is_template()) + ", " + scope +
-           ", 86400, false, true)\nON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = "
-           "true;\n";
+           boolean_literal(plan.is_template()) + ", " + text_literal(plan.streams().low) +
+           ", 86400, true, true)\nON CONFLICT DO NOTHING;\n";
 }
 
 /// A single statement is atomic in any client, with or without a transaction.
@@ -142,6 +151,7 @@ std::string attach_statements(const capture_plan& plan, bool sets_rule) {
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + text_literal(plan.stream) +
                ";\n";
+    sql += rule_guard_sql(plan);
     return sets_rule ? sql + retention_rule_sql(plan) : sql;
 }
 

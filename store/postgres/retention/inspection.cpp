@@ -18,6 +18,9 @@ struct inspected_row {
     offset_t old_through = 0;
     std::int64_t next_event_at = 0;
     offset_t handled_through = offset_max;
+    std::string slowest_consumer;
+    bool has_pattern_consumers = false;
+    bool has_captures = false;
     offset_t before_snapshot = offset_max;
     offset_t tombstone = offset_max;
     std::int64_t tombstone_at = 0;
@@ -33,6 +36,8 @@ struct inspected_row {
             .old_through = old_through,
             .next_event_at = next_event_at,
             .handled_through = handled_through,
+            .slowest_consumer = slowest_consumer,
+            .has_pattern_consumers = has_pattern_consumers,
             .before_snapshot = before_snapshot,
             .tombstone = tombstone,
             .tombstone_at = tombstone_at,
@@ -45,14 +50,13 @@ struct inspected_row {
 };
 
 query inspect_query(const std::vector<ruled_stream>& streams, std::int64_t now) {
-    column_arrays<std::string_view, std::int64_t, offset_t, offset_t, bool, bool, bool, bool> rows;
+    column_arrays<std::string_view, std::int64_t, offset_t, offset_t, bool, bool, bool> rows;
     for (const auto& [name, rule, old_through, age_scan_max] : streams)
         rows.add_row(
             name,
             rule.age ? std::optional(now - *rule.age * 1000) : std::nullopt,
             old_through,
             age_scan_max,
-            rule.guard_consumers,
             rule.keep_from_snapshot,
             rule.keep_latest,
             rule.expire_after.has_value()
@@ -71,23 +75,35 @@ awaitable<std::vector<retention_state>> inspect_streams(
     std::vector<retention_state> states;
     for (const ruled_stream& stream : streams)
         states.emplace_back().info.stream = stream.name;
-    column_arrays<std::string_view, std::size_t> expired;
+    column_arrays<std::string_view, std::size_t, bool> endangered;
     for (const inspected_row& row : rows.all<inspected_row>()) {
         const ruled_stream& stream = streams.at(row.index);
         states[row.index] = row.to_state(stream.name);
-        if (may_have_expired(stream.rule, states[row.index].info, now))
-            expired.add_row(stream.name, row.index);
+        const bool has_expired = may_have_expired(stream.rule, states[row.index].info, now);
+        if (row.has_captures && (has_expired || may_delete_rows(stream.rule)))
+            endangered.add_row(stream.name, row.index, has_expired);
     }
-    if (expired.empty()) co_return states;
+    if (endangered.empty()) co_return states;
 
-    // The table exists only in a database that has had a capture.
-    query probe("SELECT has_table_privilege(to_regclass('streamld.capture'), 'SELECT')");
-    const result has_captures = co_await ask(db, std::move(probe), deadline);
-    if (!has_captures.one<bool>()) co_return states;
-    query select(query_file("retention/captured_streams"), expired);
+    query select(query_file("retention/captured_streams"), endangered);
     const result captured = co_await ask_with_index_plans(db, std::move(select), deadline);
-    for (const std::size_t index : captured.all<std::size_t>())
-        states.at(index).is_needed_by_capture = true;
+    std::vector<ruled_stream> compacted;
+    std::vector<std::size_t> indexes;
+    for (const auto& [index, is_needed] : captured.all<std::size_t, bool>()) {
+        states.at(index).is_needed_by_capture = is_needed;
+        if (!may_delete_rows(streams[index].rule)) continue;
+        states[index].is_captured = true;
+        compacted.push_back({streams[index].name, {.keep_latest = true}});
+        indexes.push_back(index);
+    }
+    if (compacted.empty()) co_return states;
+
+    const result again = co_await ask_with_index_plans(db, inspect_query(compacted, now), deadline);
+    for (const inspected_row& row : again.all<inspected_row>()) {
+        retention_state& state = states[indexes.at(row.index)];
+        state.tombstone = row.tombstone;
+        state.tombstone_at = row.tombstone_at;
+    }
     co_return states;
 }
 
@@ -121,6 +137,18 @@ awaitable<std::vector<std::string>> list_protected_streams(connection& db, deadl
     constexpr const char* sql = R"(
         SELECT substr(key, length($1) + 1) FROM streamld.meta WHERE starts_with(key, $1) ORDER BY key COLLATE "C" LIMIT 100)";
     const result rows = co_await ask(db, query(sql, protected_stream_prefix), deadline);
+    co_return rows.all<std::string>();
+}
+
+/// claim_lease.sql describes a lease.
+awaitable<std::vector<std::string>> list_leader_reports(connection& db, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        SELECT substring(value, '^[^ ]+ [^ ]+ (.+)$')
+        FROM streamld.meta
+        WHERE CASE WHEN starts_with(key, 'retention_leader:')
+            THEN split_part(value, ' ', 2)::bigint - date_part('epoch', now()) * 1000 BETWEEN 0 AND 10000 END
+        LIMIT 100)";
+    const result rows = co_await ask(db, query(sql), deadline);
     co_return rows.all<std::string>();
 }
 

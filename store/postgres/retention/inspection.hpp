@@ -20,4 +20,7 @@ read_lifetime_lists(connection& db, std::vector<lifetime_request> ranges, deadli
 boost::asio::awaitable<std::vector<std::string>>
 list_protected_streams(connection& db, deadline_t deadline);
 
+boost::asio::awaitable<std::vector<std::string>>
+list_leader_reports(connection& db, deadline_t deadline);
+
 } // namespace streamld::store::postgres

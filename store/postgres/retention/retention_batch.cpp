@@ -284,7 +284,8 @@ awaitable<bool> claim_retention_lease(
         query_file("retention/claim_lease"),
         "retention_leader:" + claim.group,
         claim.owner,
-        claim.duration.count()
+        claim.duration.count(),
+        claim.report
     );
     upsert.allow_prepare();
     const result claimed =

@@ -18,5 +18,5 @@
 
 -- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
 -- logical replication can copy the rows without the functions.
-COMMENT ON TABLE streamld.meta IS 'revision 4';
--- Checksum of this revision: f3adeb868cce
+COMMENT ON TABLE streamld.meta IS 'revision 5';
+-- Checksum of this revision: 0558f1223c17

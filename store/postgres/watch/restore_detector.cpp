@@ -19,6 +19,9 @@ using boost::asio::awaitable;
 // Bounds memory and the comparison. The newest observations are kept.
 constexpr std::size_t observed_streams_max = 16384;
 
+// The last revision that added a function which the engine calls.
+constexpr int newest_function_revision = 4;
+
 // Allows for a clock that is being adjusted. A failover takes longer than this.
 constexpr std::int64_t clock_tolerance_ms = 100;
 
@@ -40,16 +43,6 @@ bool is_other_timeline_of_same_cluster(std::string_view recorded, std::string_vi
     return !cluster.empty() && recorded.starts_with(cluster) && recorded != current;
 }
 
-/// A database that refuses the write, as on a full disk, stays readable, and the next check tries
-/// again.
-awaitable<void> record_timeline(connection& db, std::string timeline, deadline_t until) {
-    try {
-        co_await write_locally(db, query(upsert_timeline, timeline), until);
-    } catch (const postgres_fault&) {
-        if (db.is_broken()) throw;
-    }
-}
-
 } // namespace
 
 void restore_detector::observe(const std::string& stream, offset_t head, bool has_ended) {
@@ -64,6 +57,12 @@ void restore_detector::observe(const std::string& stream, offset_t head, bool ha
 
 void restore_detector::require_no_loss() const {
     if (!awaited_loss_) return;
+    if (awaited_loss_ == restore_cause::store_copied)
+        throw error(
+            errc::unavailable,
+            "the database was restored from a dump, and no gateway without --read-only has "
+            "renewed its epochs yet"
+        );
     throw error(
         errc::unavailable,
         awaited_loss_ == restore_cause::timeline_changed
@@ -110,9 +109,7 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     }
     if (may_write && now.is_complete) {
         if (!is_verified()) co_await repair_sequences(db, until);
-        const std::string timeline = now.is_synchronous ? "" : now.timeline;
-        if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
-            co_await record_timeline(db, timeline, until);
+        if (checks_markers_) co_await record_markers(db, now, until);
     }
     if (may_write) awaits_promotion_ = false;
     verified_outages_ = outages;
@@ -131,7 +128,7 @@ restore_detector::read_state(connection& db, deadline_t until) {
     select_version.allow_prepare();
     const result version = co_await ask(db, std::move(select_version), until);
     const auto versions = version.first<std::string, int>();
-    has_current_functions_ = versions && std::get<int>(*versions) >= current_revision();
+    has_current_functions_ = versions && std::get<int>(*versions) >= newest_function_revision;
     if (versions && std::get<std::string>(*versions) != std::to_string(current_format))
         throw error(
             errc::foreign,
@@ -171,12 +168,40 @@ awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_
     co_return std::string();
 }
 
+/// A database that refuses a write, as on a full disk, stays readable, and the next check tries
+/// again.
+awaitable<void>
+restore_detector::record_markers(connection& db, const database_state& now, deadline_t until) {
+    const std::string timeline = now.is_synchronous ? "" : now.timeline;
+    std::string obstacle = now.is_writable ? "" : "this connection may not write to streamld.meta";
+    try {
+        if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
+            co_await write_locally(db, query(upsert_timeline, timeline), until);
+        if (now.is_writable && !now.has_marker)
+            co_await write_locally(db, query(write_restore_marker_sql), until);
+    } catch (const postgres_fault& fault) {
+        if (db.is_broken()) throw;
+        obstacle = fault.database_message();
+    }
+    if (!now.has_marker && !obstacle.empty() && !std::exchange(has_warned_of_marker_, true))
+        observer_.warning(
+            "cannot write the restore marker (" + obstacle +
+            "); if you restore a dump while no gateway is running, run `streamld restore STORE` "
+            "afterwards"
+        );
+}
+
 std::optional<restore_cause>
 restore_detector::find_rollback(const database_state& now, std::int64_t journal_head) const {
     // What was observed on a standby says nothing about what readers saw on its primary.
     const bool has_seen_primary = known_ && !known_->timeline.empty();
-    if (!has_seen_primary && is_other_timeline_of_same_cluster(now.recorded_timeline, now.timeline))
+    if (checks_markers_ && !has_seen_primary &&
+        is_other_timeline_of_same_cluster(now.recorded_timeline, now.timeline))
         return restore_cause::timeline_changed;
+    // A logical replica is a copy forever, so a read-only engine waits only on a standby.
+    const bool is_starting = !known_ || !known_->is_complete;
+    if (checks_markers_ && is_starting && now.is_copy && (now.is_standby || !is_read_only_))
+        return restore_cause::store_copied;
     if (!known_) return std::nullopt;
     // Another process renewed the epochs, or a renewal was lost. renew() does nothing in the first
     // case.
@@ -226,7 +251,9 @@ awaitable<bool> restore_detector::lacks_observed_events(
 
 /// Renews the epochs unless another process has done so, and brings `now` up to date.
 awaitable<void> restore_detector::renew(connection& db, database_state& now, deadline_t until) {
-    const std::string known_renewal = known_ ? known_->renewal : now.renewal;
+    std::string known_renewal = known_ ? known_->renewal : now.renewal;
+    // The renewal in a copy can have the ID of another cluster's transaction.
+    if (pending_loss_ == restore_cause::store_copied) known_renewal.clear();
     co_await renew_epochs_once(db, known_renewal, until);
     std::string timeline = now.timeline;
     now = co_await read_state(db, until);

@@ -14,12 +14,16 @@
 // An engine that has just started has observed nothing. It compares the server's timeline with the
 // one recorded in `streamld.meta`: Postgres starts a new timeline at every promotion and
 // point-in-time recovery, and either may have lost commits. A primary with synchronous replication
-// records no timeline, because its failover loses nothing.
+// records no timeline, because its failover loses nothing. It also checks a marker in that table,
+// whose value is the ID of its own transaction. A dump or logical replication changes the latter.
+// So does pg_repack, and therefore an engine that is running and has seen no loss rewrites the
+// marker.
 //
 // A read-only engine cannot renew epochs. It refuses reads until the missing commits arrive, or
 // until an engine at the primary has renewed the epochs or accepted the new timeline.
 
 #include "store/common/restore_cause.hpp"
+#include "store/options.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -35,8 +39,9 @@ namespace streamld::store::postgres {
 
 class restore_detector {
 public:
-    restore_detector(store_observer& observer, bool is_read_only)
-        : observer_(observer), is_read_only_(is_read_only) {}
+    restore_detector(store_observer& observer, const open_options& options)
+        : observer_(observer), is_read_only_(options.postgres.is_read_only),
+          checks_markers_(options.checks_restore_marker) {}
 
     /// Returns the cause if epochs have changed since the last check, whether this call or another
     /// process changed them. Throws store::error; the next call then repeats the check.
@@ -67,8 +72,8 @@ public:
     /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.
     void require_no_loss() const;
 
-    /// True if the store has this program's revision or a later one, which a restore can undo.
-    /// Otherwise, the engine may call only the functions that every store in format 2 has.
+    /// True if the store's revision has all functions that this program calls, which a restore can
+    /// undo. Otherwise, the engine may call only those that every store in format 2 has.
     [[nodiscard]] bool has_current_functions() const noexcept { return has_current_functions_; }
 
 private:
@@ -86,6 +91,8 @@ private:
         std::string renewal;  // The transaction that last renewed all epochs.
         std::string journal_epoch;
         std::string recorded_timeline;
+        bool is_copy = false; // Neither the marker nor the last renewal was written in this place.
+        bool has_marker = false; // It exists, and is not a copy.
         bool is_standby = false;
         bool is_complete = false; // False while a dump is being loaded.
         bool has_streams = false;
@@ -109,11 +116,14 @@ private:
     find_rollback(const database_state& now, std::int64_t journal_head) const;
     boost::asio::awaitable<bool>
     lacks_observed_events(connection& db, const database_state& now, deadline_t until);
+    boost::asio::awaitable<void>
+    record_markers(connection& db, const database_state& now, deadline_t until);
     boost::asio::awaitable<void> renew(connection& db, database_state& now, deadline_t until);
     bool accept(database_state now);
 
     store_observer& observer_;
     const bool is_read_only_;
+    const bool checks_markers_;
     std::optional<database_state> known_; // As of the last check that reached a result.
 
     // Heads observed since the journal last advanced, and in the period before that.
@@ -129,6 +139,7 @@ private:
     bool awaits_promotion_ = false;
     bool has_current_functions_ = false;
     bool has_warned_ = false;
+    bool has_warned_of_marker_ = false;
 };
 
 } // namespace streamld::store::postgres

@@ -7,7 +7,9 @@
 #include "store/sqlite/file/file_rights.hpp"
 #include "store/sqlite/schema/migrate.hpp"
 #include "store/sqlite/stream_table.hpp"
+#include "store/sqlite/watch/marker_file.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -85,6 +87,10 @@ std::optional<std::int64_t> newest_change_in(const std::string& store) {
     }
 }
 
+std::int64_t newest_seen(const std::string& store) {
+    return read_marker(std::filesystem::weakly_canonical(store)).publish.change;
+}
+
 void rename_file(const std::string& from, const std::string& to) {
     if (std::rename(from.c_str(), to.c_str()) != 0)
         throw error(
@@ -94,7 +100,7 @@ void rename_file(const std::string& from, const std::string& to) {
 
 /// Its -wal goes with it: beside another file it would damage that one.
 void move_away(const std::string& store, const std::string& kept) {
-    for (const char* suffix : {"", "-wal", "-shm"}) {
+    for (const char* suffix : {"", "-wal", "-shm", marker_suffix}) {
         if (!std::filesystem::exists(store + suffix)) continue;
         if (kept.empty()) {
             std::filesystem::remove(store + suffix);
@@ -138,10 +144,24 @@ std::int64_t renew_epochs_of(const std::string& store) {
     try {
         require_openable(store);
         const auto db = open_connection({.path = store}, false);
-        return renew_in_transaction(*db, 0);
+        return renew_in_transaction(*db, newest_seen(store));
     } catch (const storage_fault& fault) {
         throw fault_at(store, fault);
     }
+}
+
+void keep_epochs_of(const std::string& store) {
+    static_cast<void>(open_store_to_read(store));
+    try {
+        require_openable(store);
+        open_connection({.path = store}, false)
+            ->run("DELETE FROM streamld_meta WHERE key = ?1", restore_marker_key);
+    } catch (const storage_fault& fault) {
+        throw fault_at(store, fault);
+    }
+    const std::string marker = std::filesystem::weakly_canonical(store) += marker_suffix;
+    if (::unlink(marker.c_str()) != 0 && errno != ENOENT)
+        throw error(errc::unavailable, marker + " cannot be removed: " + std::strerror(errno));
 }
 
 std::int64_t restore_store(
@@ -157,7 +177,8 @@ std::int64_t restore_store(
     const int format = newest ? stored_format(*open_store_to_read(store)) : 0;
     const prepared_copy prepared(store, backup, watch);
     try {
-        const std::int64_t streams = prepared.renew(newest.value_or(0), format);
+        const std::int64_t streams =
+            prepared.renew(std::max(newest.value_or(0), newest_seen(store)), format);
         if (newest) {
             replace_content(store, prepared.name(), kept, watch);
         } else {

@@ -249,6 +249,9 @@ private:
 
     void check_consumers() {
         report_.consumers = count_rows("streamld_consumer");
+        report_.consumers += static_cast<std::uint64_t>(
+            db_.integer_of("SELECT count(*) FROM streamld_pattern_consumer")
+        );
         statement query(
             db_,
             "SELECT c.name, c.saved, s.name FROM streamld_consumer AS c "

@@ -5,7 +5,6 @@
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
 #include "store/sqlite/capture/state.hpp"
-#include "store/sqlite/file/free_pages.hpp"
 #include "store/sqlite/schema/prepare_database.hpp"
 #include "store/sqlite/schema/schema.hpp"
 
@@ -31,7 +30,7 @@ public:
         if (supported_format(db_, path) == 1)
             throw error(errc::foreign, path + " has an older format; run streamld migrate");
         db_.execute(
-            "PRAGMA synchronous = FULL; PRAGMA cache_size = -16000; PRAGMA secure_delete = FAST"
+            "PRAGMA synchronous = FULL; PRAGMA cache_size = -16000; PRAGMA secure_delete = ON"
         );
         // A gateway has its own checkpointer, and may have no writable temporary directory.
         if (options.is_gateway)
@@ -71,7 +70,6 @@ public:
         if (!db_.has_table("streamld_stream")) return {};
         constexpr const char* sql = R"(
             SELECT s.id, s.head > coalesce(s.kept_after, s.horizon), s.is_closed AND NOT ?3, r.name IS NOT NULL, r.keep_latest,
-                ?3 AND EXISTS (SELECT 1 FROM streamld_rule WHERE name > ?1 AND name < ?2 AND NOT keep_latest),
                 EXISTS (SELECT 1 FROM streamld_meta WHERE key >= 'filtered_capture:' || ?1 AND key < 'filtered_capture:' || ?2)
             FROM (SELECT 1)
             LEFT JOIN streamld_stream AS s ON s.name >= ?1 AND s.name < ?2
@@ -197,7 +195,7 @@ public:
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
         const std::string script = capture_script(db_, plan).fill(
-            options_.is_gateway ? "{guard}{install}" : "{guard}{install}{rule}"
+            options_.is_gateway ? "{guard}{install}{rule_guard}" : "{guard}{install}{rule}"
         );
         if (!can_run(keeping_removal_proofs(script)) ||
             (can_check && !can_compile_writes(plan.table)))
@@ -223,7 +221,6 @@ public:
         db_.execute(
             "DELETE FROM streamld_staged_event WHERE slot NOT IN (SELECT slot FROM streamld_staged)"
         );
-        erase_free_pages(db_, options_.watch);
     }
 
 private:

@@ -126,6 +126,8 @@ void checkpointer::look_after_log(bool is_idle) {
     log.size = file_size(log_path_);
     log.settled_size = settled_size_;
     log.is_idle = is_idle;
+    const log_pages pages = db_ ? pages_in_log(*db_) : log_pages();
+    log.has_resting_pages = std::exchange(previous_log_, pages) == pages && !pages.are_copied();
     // On a full disk, even a small log must be copied before publishing can resume.
     if (next_checkpoint(log, limits) == checkpoint_kind::none && !space_.is_missing())
         return incidents_.job_succeeded({work_kind::wal_reset});

@@ -1,9 +1,10 @@
 #pragma once
 // Keeps the -wal small, away from the writer's path: a thread that copies its pages into the
-// database each few MiB (PASSIVE, which disturbs nobody), and makes it start over when it has grown
-// past its share even so, as overlapping readers can cause (RESTART waits for them while new
-// readers no longer need the log; so it ends). None begins on a log that is already copied.
-// The same thread removes planner statistics of the store's tables (see statistics.hpp).
+// database each few MiB and after an idle second (PASSIVE, which disturbs nobody), and makes it
+// start over when it has grown past its share even so, as overlapping readers can cause (RESTART
+// waits for them while new readers no longer need the log; so it ends). None begins on a log that
+// is already copied. The same thread removes planner statistics of the store's tables (see
+// statistics.hpp).
 
 #include "store/incident_list.hpp"
 #include "store/sqlite/file/held_files.hpp"
@@ -65,7 +66,8 @@ private:
     std::chrono::milliseconds hold_off_{0}; // After a reader kept us from starting the log over.
     log_pages statistics_checked_at_;       // The log when the file last had no statistics of ours.
 
-    log_pages sampled_log_; // Replaced as soon as all of its pages have been copied.
+    log_pages previous_log_; // At the last look.
+    log_pages sampled_log_;  // Replaced as soon as all of its pages have been copied.
     std::chrono::steady_clock::time_point sampled_at_;
     bool is_log_blocked_ = false; // A reader has prevented the last checkpoint from finishing.
 

@@ -20,12 +20,11 @@ std::unique_ptr<connection>
 open_connection(const database_settings& settings, bool is_reader, patience how_long) {
     auto db = std::make_unique<connection>(settings.path, std::move(how_long), false);
     // Checkpoints are the checkpointer's alone; on a writer's path they would make the publish
-    // latency's tail. Overwriting what is deleted (Debian's default) would write all trimmed events
-    // once more.
+    // latency's tail. A backup copies free pages, so deleted events are overwritten.
     db->execute("PRAGMA synchronous = FULL;"
                 "PRAGMA wal_autocheckpoint = 0;"
                 "PRAGMA temp_store = MEMORY;"
-                "PRAGMA secure_delete = FAST;"
+                "PRAGMA secure_delete = ON;"
                 "PRAGMA cache_size = -16000");
     db->execute(("PRAGMA journal_size_limit = " + std::to_string(settings.wal_bytes_kept)).c_str());
     if (is_reader) db->execute("PRAGMA query_only = 1");

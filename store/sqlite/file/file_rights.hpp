@@ -12,7 +12,11 @@ namespace streamld::store::sqlite {
 /// Makes an empty database file, unless there is one, for its owner and, as far as the umask
 /// allows, its group. SQLite would use 0644, and gives -wal and -shm the mode of the database. A
 /// failure is left to SQLite, which fails for the same reason.
+/// A new database is no restore, so this removes the marker file of an earlier one.
 void make_shareable_file(const std::string& path) noexcept;
+
+/// This follows the database's name in that of its marker file; see watch/marker_file.hpp.
+inline constexpr const char* marker_suffix = "-seen";
 
 /// Names each of the database, its -wal and its -shm that this process may not write, with its
 /// owner and the command that gives the right. If a mount or the directory blocks them all, it

@@ -4,6 +4,8 @@ namespace streamld::store::sqlite {
 
 checkpoint_kind next_checkpoint(const log_state& log, const log_limits& limits) noexcept {
     if (!log.used) {
+        // A plain copy of a quiet database must have every commit.
+        if (log.has_resting_pages) return checkpoint_kind::passive;
         // Others write, too, so an idle log is looked at; but one that rests is left alone.
         const bool may_rest = log.size <= limits.small || log.size == log.settled_size;
         return log.is_idle && may_rest ? checkpoint_kind::none : checkpoint_kind::passive;

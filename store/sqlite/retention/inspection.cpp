@@ -1,7 +1,6 @@
 #include "store/sqlite/retention/inspection.hpp"
 
 #include "store/sqlite/capture/state.hpp"
-#include "store/sqlite/consumer_table.hpp"
 #include "store/sqlite/read/event_table.hpp"
 #include "store/sqlite/rule_tables.hpp"
 
@@ -79,16 +78,20 @@ bool is_needed_by_capture(connection& db, const stream_row& stream) {
 }
 
 retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::int64_t now) {
+    constexpr const char* slowest_consumer =
+        "SELECT name, min(saved) FROM streamld_consumer WHERE stream = ?1 GROUP BY stream";
     const auto stream = find_stream(db, wanted.name);
     if (!stream) return {.info = {.stream = wanted.name}};
     const retention_rule& rule = wanted.rule;
     retention_state state{stream->info, find_rule(db, wanted.name)};
     if (rule.age) find_old_events(db, *stream, wanted, now - *rule.age * 1000, state);
     state.is_protected = !find_meta(db, protected_stream_prefix + wanted.name).empty();
-    if (rule.keep_latest) find_oldest_tombstone(db, *stream, state);
-    if (rule.guard_consumers)
-        for (const consumer_offset& consumer : list_consumers(db, stream->id))
-            state.handled_through = std::min(state.handled_through, consumer.offset);
+    state.is_captured = may_delete_rows(rule) && find_owning_capture(db, wanted.name);
+    if (rule.keep_latest || state.is_captured) find_oldest_tombstone(db, *stream, state);
+    if (auto slowest = db.first<consumer_offset>(slowest_consumer, stream->id)) {
+        state.handled_through = slowest->offset;
+        state.slowest_consumer = std::move(slowest->consumer);
+    }
     if (rule.keep_from_snapshot)
         if (const auto snapshot = newest_snapshot(db, *stream, state.info.bounds.head, {}))
             state.before_snapshot = *snapshot - 1;
@@ -106,8 +109,11 @@ std::vector<retention_state>
 inspect_streams(connection& db, const std::vector<ruled_stream>& streams, std::int64_t now) {
     std::vector<retention_state> states;
     states.reserve(streams.size());
+    const bool has_pattern_consumers =
+        db.integer("SELECT 1 FROM streamld_pattern_consumer").has_value();
     for (const ruled_stream& stream : streams)
-        states.push_back(inspect_stream(db, stream, now));
+        states.emplace_back(inspect_stream(db, stream, now)).has_pattern_consumers =
+            has_pattern_consumers;
     return states;
 }
 

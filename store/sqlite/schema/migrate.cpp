@@ -289,7 +289,7 @@ private:
 bool try_migration(const std::string& path, bool must_be_unused, const job_watch& watch) {
     connection db(path, {}, false);
     if (stored_format(db) != 1) return true;
-    db.execute("PRAGMA synchronous = FULL; PRAGMA secure_delete = FAST; PRAGMA foreign_keys = OFF;"
+    db.execute("PRAGMA synchronous = FULL; PRAGMA secure_delete = ON; PRAGMA foreign_keys = OFF;"
                "PRAGMA temp_store = MEMORY; PRAGMA cache_size = -64000");
     ignore_statistics(db);
     // Every connection to a database in WAL mode holds a shared lock, even while it is idle.

@@ -95,9 +95,11 @@ std::string drop_outdated_view(connection& db, const reference_schema& reference
 
 std::string outdated_view(connection& db) {
     constexpr const char* sql = R"(
-        SELECT name
+        SELECT tbl_name
         FROM sqlite_schema
-        WHERE type = 'view' AND name = 'streamld_retention' AND instr(sql, 'close_after') = 0)";
+        WHERE tbl_name = 'streamld_retention'
+            AND (type = 'view' AND instr(sql, 'close_after') = 0
+                OR name = 'streamld_retention_insert' AND instr(sql, 'coalesce(NEW.guard_consumers, 0)')))";
     return db.first<std::string>(sql).value_or("");
 }
 

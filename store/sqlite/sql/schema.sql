@@ -661,7 +661,7 @@ BEGIN
         guard_consumers, keep_latest, keep_from_snapshot, tombstone_age, close_after)
     VALUES (
         NEW.stream IS NULL, coalesce(NEW.stream, NEW.prefix), NEW.count, NEW.age, NEW.bytes, NEW.expire_after,
-        NEW.expire_at, coalesce(NEW.guard_consumers, 0), coalesce(NEW.keep_latest, 0),
+        NEW.expire_at, coalesce(NEW.guard_consumers, 1), coalesce(NEW.keep_latest, 0),
         coalesce(NEW.keep_from_snapshot, 0), NEW.tombstone_age, NEW.close_after);
 END;
 

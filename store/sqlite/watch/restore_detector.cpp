@@ -44,6 +44,11 @@ newest_publish find_newest_publish(connection& db) {
     return {change, info.stream, info.bounds.epoch, info.bounds.head, created_at};
 }
 
+bool has_lost_publish(connection& db, const newest_publish& found, const newest_publish& known) {
+    const bool is_renewed = life_of(found.change) > life_of(known.change);
+    return !is_renewed && (found.change < known.change || !contains_publish(db, known));
+}
+
 void restore_detector::remember(newest_publish newest) {
     const std::lock_guard lock(mutex_);
     if (known_.change < newest.change) known_ = std::move(newest);
@@ -63,19 +68,14 @@ void restore_detector::advance(newest_publish newest) {
 
 bool restore_detector::is_restored(connection& db, const newest_publish& known) {
     newest_publish found = find_newest_publish(db);
-    const bool is_renewed = life_of(found.change) > life_of(known.change);
-    if (!is_renewed && (found.change < known.change || !contains_publish(db, known))) return true;
+    if (has_lost_publish(db, found, known)) return true;
     advance(std::move(found));
     return false;
 }
 
 void restore_detector::report_renewal(connection& db) {
     advance(find_newest_publish(db));
-    observer_.trouble(
-        make_error_code(restore_cause::event_missing),
-        "the store was restored to an earlier state; every stream has a new epoch, and readers "
-        "with an old epoch receive a gap signal"
-    );
+    observer_.trouble(make_error_code(restore_cause::event_missing), renewal_message);
 }
 
 } // namespace streamld::store::sqlite

@@ -21,6 +21,16 @@ struct newest_publish {
 
 [[nodiscard]] newest_publish find_newest_publish(connection& db);
 
+/// True if the store, whose newest publish is `found`, lacks `known` and has not had its epochs
+/// renewed since.
+[[nodiscard]] bool
+has_lost_publish(connection& db, const newest_publish& found, const newest_publish& known);
+
+/// For store_observer::trouble().
+inline constexpr const char* renewal_message =
+    "the store was restored to an earlier state; every stream has a new epoch, and readers with an "
+    "old epoch receive a gap signal";
+
 class restore_detector {
 public:
     explicit restore_detector(store_observer& observer) noexcept : observer_(observer) {}

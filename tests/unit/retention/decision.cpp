@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(a_guard_keeps_what_the_slowest_consumer_needs) {
     BOOST_TEST(!at(300'000).removes());
     found.handled_through = 49;
     BOOST_TEST(at(300'000).trim_through.value() == 49);
-    BOOST_TEST(at(300'000).waits_for_consumers);
+    BOOST_TEST(at(300'000).held_through > 0);
     found.handled_through = 50;
     BOOST_TEST(at(300'000).deletes);
 }
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(keep_from_snapshot_stops_a_trim_before_the_newest_snapshot)
     BOOST_TEST(at(300'000).trim_through.value() == 20);
     found.before_snapshot = 10;
     BOOST_TEST(!at(300'000).removes());
-    BOOST_TEST(!at(300'000).waits_for_consumers);
+    BOOST_TEST(at(300'000).held_through == 0);
 }
 
 BOOST_AUTO_TEST_CASE(a_tombstone_is_purged_when_it_is_kept_and_old_enough) {

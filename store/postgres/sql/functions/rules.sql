@@ -27,7 +27,7 @@ CREATE OR REPLACE FUNCTION streamld.set_retention(
     bytes bigint DEFAULT NULL,
     expire_after bigint DEFAULT NULL,
     expire_at bigint DEFAULT NULL,
-    guard_consumers boolean DEFAULT false,
+    guard_consumers boolean DEFAULT true,
     keep_latest boolean DEFAULT false,
     keep_from_snapshot boolean DEFAULT false,
     tombstone_age bigint DEFAULT NULL,
@@ -59,7 +59,7 @@ BEGIN
     )
     VALUES (
         stream IS NULL, coalesce(stream, prefix), count, age, bytes, expire_after, expire_at,
-        coalesce(guard_consumers, false), coalesce(keep_latest, false), coalesce(keep_from_snapshot, false), tombstone_age,
+        coalesce(guard_consumers, true), coalesce(keep_latest, false), coalesce(keep_from_snapshot, false), tombstone_age,
         close_after
     )
     ON CONFLICT (is_prefix, name) DO UPDATE
