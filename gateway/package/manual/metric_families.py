@@ -14,7 +14,7 @@ from pathlib import Path
 
 # With --tls-certificate, Unix sockets stay unencrypted. The upstream and the key server need not respond.
 SETTINGS = """--listen unix:{directory}/gateway --store sqlite:streamld.db --shards 1 --log-level error
-    --tls-certificate certificate.pem --tls-key key.pem --metrics-stream orders --retention orders*?count=10
+    --tls-certificate certificate.pem --tls-key key.pem --metrics-stream orders --retention orders*?count=0
     --mirror unix:{directory}/upstream --mirror-stream copied --revocations copied
     --tokens tokens --jwt-keys http://127.0.0.1:{port}/keys"""
 TOKEN = "token-for-the-metrics"
@@ -54,15 +54,15 @@ def create_stale_capture(program: str, path: str, environment: dict[str, str]) -
 
 def scrape(directory: str) -> str:
     request(directory, "POST", "/streams/orders/events", "{}")
-    request(directory, "PUT", "/streams/orders/consumers/billing", '{"offset":1}')
+    request(directory, "PUT", "/streams/orders/consumers/billing", '{"offset":0}')
     # The gateway loads its retention rules and captures in the background.
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline:
         text = request(directory, "GET", "/metrics")
-        if 'rule="orders*"' in text and 'consumer="billing"' in text and "problem=" in text:
+        if 'rule="orders*"' in text and "streamld_retention_held_seconds{" in text and "problem=" in text:
             return text
         time.sleep(0.05)
-    raise TimeoutError("/metrics does not show the retention rule, the consumer and the capture")
+    raise TimeoutError("/metrics does not show the retention rule, the consumer that holds it back, and the capture")
 
 
 def parse(exposition: str) -> list[Family]:
