@@ -24,7 +24,9 @@ groups:
           description: The gateway's dashboard and `streamld doctor` show the cause and the remedy.
 
       - alert: StreamldReportsAWarning
-        expr: streamld_problems{severity="warning", type!~"capture-problem|login-keys-.*|replica-.*"} > 0
+        expr: |
+          streamld_problems{severity="warning",
+            type!~"capture-problem|login-keys-.*|replica-.*|retention-held"} > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -75,6 +77,18 @@ groups:
           summary: "Consumer {{ $labels.consumer }} lags by {{ $value }} events in {{ $labels.stream }}"
           description: Check whether the consumer has stopped or is slower than the stream's publishers.
 
+      # Names can contain any character. The command has them in single quotes, in which only that quote is special.
+      - alert: StreamldConsumerHoldsBackRetention
+        expr: max without (instance) (streamld_retention_held_seconds) > 900
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} prevents the deletion of events in {{ or $labels.match $labels.stream }}"
+          description: >-
+            Let its worker catch up, or delete the consumer with
+            `streamld consumers {{ if $labels.match }}--match {{ end }}--delete --
+            '{{ or $labels.match $labels.stream | reReplaceAll "'" "'\\''" }}'
+            '{{ $labels.consumer | reReplaceAll "'" "'\\''" }}'`.
+
       - alert: StreamldConsumerLostEvents
         expr: max by (stream, consumer) (streamld_consumer_lost_events) > 0
         labels: { severity: warning }
@@ -87,7 +101,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Events were trimmed before subscribers of {{ $labels.instance }} received them"
-          description: Keep events longer, or trim with `guard=consumers` to protect events that consumers still need.
+          description: Keep events longer, or give the subscribers consumers, for which retention rules wait.
 
       - alert: StreamldRefusesAtALimit
         expr: sum by (instance, limit) (rate(streamld_refused_total[5m])) > 0

@@ -36,6 +36,7 @@ const cases = {
   StreamldPublishesSlowly: slowTimes("streamld_publish_duration_seconds"),
   StreamldDeliversSlowly: slowTimes("streamld_commit_to_wire_seconds"),
   StreamldConsumerIsBehind: { 'streamld_consumer_lag_events{stream="orders",consumer="%"}': ["10x40", "0+1000x40"] },
+  StreamldConsumerHoldsBackRetention: { 'streamld_retention_held_seconds{stream="orders",consumer="%"}': ["30x40", "0+60x40"] },
   StreamldConsumerLostEvents: { 'streamld_consumer_lost_events{stream="orders",consumer="%"}': ["0x40", "0x25 3x15"] },
   StreamldReadersLostEvents: { 'streamld_gaps_total{reason="trimmed"}': ["3x40", "0x25 1x15"] },
   StreamldRefusesAtALimit: { 'streamld_refused_total{limit="connections"}': ["3x40", "0+1x40"] },
@@ -78,6 +79,17 @@ function slowTimes(name) {
 const seriesOf = (selector, instance) =>
   `${selector.replace(/\{|$/, `{job="streamld",instance="${instance}",`).replace("%", instance)}`.replace(/,?\}?$/, "}");
 
+async function assertRuleTest(t, ruleTest) {
+  const place = await mkdtemp(join(tmpdir(), "streamld-alerts-"));
+  t.after(() => rm(place, { recursive: true, force: true }));
+  const file = join(place, "alerts.test.yml");
+  await writeFile(file, JSON.stringify({ rule_files: [alertsFile], evaluation_interval: "1m", tests: [{ interval: "1m", ...ruleTest }] }));
+
+  const { code, stdout, stderr } = await run("promtool", ["test", "rules", file], { seconds: 60 });
+
+  assert.equal(code, 0, stdout + stderr);
+}
+
 describe("alerts", { skip: needsCommand("promtool", "--version") }, () => {
   test("are rules that Prometheus takes", async () => {
     const { code, stdout, stderr } = await run("promtool", ["check", "rules", alertsFile]);
@@ -86,8 +98,6 @@ describe("alerts", { skip: needsCommand("promtool", "--version") }, () => {
   });
 
   test("each comes where something is wrong, and there only", async (t) => {
-    const place = await mkdtemp(join(tmpdir(), "streamld-alerts-"));
-    t.after(() => rm(place, { recursive: true, force: true }));
     const input_series = Object.values(cases)
       .flatMap(Object.entries)
       .flatMap(([selector, values]) => ["sound", "ill"].map((instance, i) => ({ series: seriesOf(selector, instance), values: values[i] })));
@@ -96,14 +106,36 @@ describe("alerts", { skip: needsCommand("promtool", "--version") }, () => {
       eval_time: "35m",
       exp_samples: Object.keys(cases).map((alertname) => ({ labels: `{alertname="${alertname}",${whose(alertname)}="ill"}`, value: 1 })),
     };
-    const tests = [{ interval: "1m", input_series, promql_expr_test: [firing] }];
-    const file = join(place, "alerts.test.yml");
-    await writeFile(file, JSON.stringify({ rule_files: [alertsFile], evaluation_interval: "1m", tests }));
-
-    const { code, stdout, stderr } = await run("promtool", ["test", "rules", file], { seconds: 60 });
 
     assert.deepEqual(alerts.map(({ alert }) => alert).sort(), Object.keys(cases).sort());
-    assert.equal(code, 0, stdout + stderr);
+    await assertRuleTest(t, { input_series, promql_expr_test: [firing] });
+  });
+
+  test("a consumer that holds back retention has one alert, with the command that deletes it", async (t) => {
+    const holds = [
+      [{ stream: "orders", consumer: "billing" }, "--delete -- 'orders' 'billing'"],
+      [{ match: "orders.*", consumer: "o'clock" }, "--match --delete -- 'orders.*' 'o'\\''clock'"],
+    ];
+    const selectors = [
+      'streamld_problems{type="retention-held",severity="warning"}',
+      ...holds.map(([labels]) => `streamld_retention_held_seconds{${Object.entries(labels).map(([name, value]) => `${name}="${value}"`)}}`),
+    ];
+    const input_series = selectors.flatMap((selector) => ["a", "b"].map((instance) => ({ series: seriesOf(selector, instance), values: "1000x20" })));
+    const exp_alerts = holds.map(([labels, words]) => ({
+      exp_labels: { ...labels, job: "streamld", severity: "warning" },
+      exp_annotations: {
+        summary: `Consumer ${labels.consumer} prevents the deletion of events in ${labels.match ?? labels.stream}`,
+        description: `Let its worker catch up, or delete the consumer with \`streamld consumers ${words}\`.`,
+      },
+    }));
+
+    await assertRuleTest(t, {
+      input_series,
+      alert_rule_test: [
+        { eval_time: "15m", alertname: "StreamldConsumerHoldsBackRetention", exp_alerts },
+        { eval_time: "15m", alertname: "StreamldReportsAWarning", exp_alerts: [] },
+      ],
+    });
   });
 });
 
@@ -125,6 +157,7 @@ test("a Prometheus that asks gateways can answer every query", { skip: needsComm
   const gateway = await startGateway(t, { args: ["--metrics-stream", "orders*", "--revocations", "revocations"] });
   await fill(gateway, "orders", 3);
   await call(gateway, "PUT", at("orders", "/consumers/billing"), { body: '{"offset":1}' });
+  await call(gateway, "PUT", at("orders", "/retention"), { body: '{"count":1}' });
   const { certificate, key } = await makeCertificate(gateway.dir);
   const provider = await startKeyServer(t, [signingKey("one")]);
   const logins = ["--oidc-issuer", provider.issuer, "--tokens", operatorFile(tokenLines({ prometheus: { subscribe: ["*"] } }), t)];
