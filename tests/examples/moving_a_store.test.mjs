@@ -29,7 +29,7 @@ test("a move preserves events, sequence numbers, the epoch and trims", async (t)
   assert.equal(await page.shell(`streamld read orders --json --store ${target}`), await onSource("streamld read orders --json"));
 
   await onSource("streamld trim orders 2 --yes");
-  await page.shell("streamld export data/streamld.db | streamld import trimmed.db");
+  await page.shell("streamld export data/streamld.db | streamld import --keep-epochs trimmed.db");
 
   for (const command of ["streamld streams --json", "streamld read orders --json"]) {
     assert.equal(await page.shell(`${command} --store trimmed.db`), await onSource(command));

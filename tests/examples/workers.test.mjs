@@ -115,7 +115,7 @@ test("one worker serves all tenants, with a guard and a visible lag", async (t) 
   await page.shell(`sqlite3 -cmd '.timeout 5000' streamld.db "UPDATE invoices SET total = 0"`);
 
   assert.equal((await consumer()).lag, 2);
-  assert.match(await page.shell("curl -f $STREAMLD_URL/streams/all-invoices/retention"), /"guard":"consumers"|"guardConsumers":true/);
+  assert.match(await page.shell("curl -f $STREAMLD_URL/streams/all-invoices/retention"), /"guardConsumers":true/);
   assert.equal(await page.shell(`sqlite3 -cmd '.timeout 5000' streamld.db "SELECT count(*) FROM streamld_capture_problems"`), "0\n");
 });
 
