@@ -74,7 +74,7 @@ export async function startShop(gateway) {
   await addFinishedResponses(gateway);
   await setSchema(gateway, "orders.*", orderSchema, "count");
   await publish(gateway, "orders.eu", { ...order("EUR")(1), totalCents: "94.09" }, { query: `?key=${orderId(1)}` });
-  await put(gateway, "/retention?prefix=orders.", { age: 30 * 86_400, guardConsumers: true });
+  await put(gateway, "/retention?prefix=orders.", { age: 30 * 86_400 });
   const subscribers = await connectSubscribers(gateway);
 
   const tick = async (seconds) => {

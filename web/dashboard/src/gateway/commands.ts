@@ -64,9 +64,28 @@ export const trim = (
 export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
   order("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
 
+export interface LaggingConsumer {
+  readonly consumer: string;
+  readonly offset: number;
+  /** Present for the consumer of a pattern. */
+  readonly match?: string;
+}
+
+/** What a rule would do to a stream now. */
+export interface StreamPreview {
+  readonly stream: string;
+  /** The number of events that it would delete. */
+  readonly events: number;
+  /** The number of events that it would keep only for consumers. */
+  readonly held: number;
+  readonly expiryHeld?: true;
+  readonly closes?: true;
+  readonly consumers: readonly LaggingConsumer[];
+}
+
 interface RulePreview extends Pick<RetentionRule, "warnings"> {
   /** Only in a dry run. */
-  readonly streams?: readonly { readonly closes?: true }[];
+  readonly streams?: readonly StreamPreview[];
 }
 
 export const setRule = (

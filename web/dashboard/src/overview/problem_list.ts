@@ -10,6 +10,8 @@ export interface Problem {
   readonly remedy: string;
   readonly stream?: string;
   readonly consumer?: string;
+  /** The pattern that `consumer` reads, if it reads one. */
+  readonly match?: string;
 }
 
 interface ProblemList {
@@ -22,6 +24,9 @@ const badges = {
   warning: { label: "Warning", classes: "badge" },
   info: { label: "Note", classes: "badge badge--quiet" },
 };
+
+/** Text between backticks. In a command, a quoted name can contain a backtick too. */
+const codeSpan = /`((?:\\.|'[^']*'|[^`'\\])*)`/;
 
 export function problemList(): ProblemList {
   const list = element("ul", "problems", { "aria-label": "Problems", tabindex: 0, hidden: true });
@@ -46,7 +51,7 @@ export function problemList(): ProblemList {
 function problemItem(problem: Problem): HTMLElement {
   const { label, classes } = badges[problem.severity];
   const remedy = sentence(problem.remedy)
-    .split("`")
+    .split(codeSpan)
     .map((part, index) => (index % 2 === 1 ? element("code", "", {}, part) : part));
   return element(
     "li",
@@ -58,7 +63,11 @@ function problemItem(problem: Problem): HTMLElement {
   );
 }
 
-function linkTo({ type, stream, consumer }: Problem): HTMLElement | "" {
+function linkTo({ type, stream, consumer, match }: Problem): HTMLElement | "" {
+  if (match !== undefined) {
+    const href = formatRoute({ view: "pattern-consumers", match });
+    return element("a", "", { href }, "View consumers");
+  }
   if (stream === undefined) return "";
   if (type.startsWith("capture-") && stream.endsWith("}")) {
     const search = stream.replace(/{.*/, "");

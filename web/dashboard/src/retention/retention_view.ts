@@ -8,6 +8,7 @@ import { repeat } from "../dom/schedule.js";
 import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
 import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
 import { deleteForm } from "./delete_form.js";
+import { currentHolds } from "./holds.js";
 import { describeOrigin } from "./origin.js";
 import { describeRule, ruleForm } from "./rule_form.js";
 
@@ -27,6 +28,8 @@ export function showRetention(
   ];
   let shown = "";
   let looks = 0;
+  let answer: Answer | undefined;
+  const isCaptured = () => !!facts.value?.info.capture;
 
   const show = ({ removed, ...rule }: Answer) => {
     setText(
@@ -37,31 +40,37 @@ export function showRetention(
     );
     tally.hidden = !removed;
     if (removed) setText(tally, tallyOf(removed));
-    if (shown === JSON.stringify(rule)) return;
-    shown = JSON.stringify(rule);
+    const identity = JSON.stringify([rule, isCaptured()]);
+    if (shown === identity) return;
+    shown = identity;
     limits.hidden = !rule.source;
-    limits.replaceChildren(...describeRule(rule, rule.warnings));
+    limits.replaceChildren(...describeRule(rule, isCaptured(), rule.warnings));
     form.show(rule, rule.source === "store" && rule.prefix === undefined);
   };
   const look = async () => {
     const turn = ++looks; // An answer from before a change must not replace one from after it.
     try {
       const rule = await readJson<Answer>(streamPath(stream, "/retention"), signal);
-      if (turn === looks) show(rule);
+      if (turn !== looks) return;
+      answer = rule;
+      show(rule);
     } catch (error) {
+      answer = undefined;
       if (complaintOf(error)) setText(origin, complaintOf(error));
     }
   };
-  const form = ruleForm(stream, look);
+  const form = ruleForm(stream, isCaptured, look);
   const deletion = deleteForm(stream, () => {
     facts.set(undefined);
     return look();
   });
 
+  const holds = currentHolds(stream, () => !!answer?.guardConsumers, signal);
   const title = "Current retention rule";
   const current = element("section", "range__form range__form--wide", { "aria-label": title });
-  current.append(element("h2", "", {}, title), origin, limits, tally);
+  current.append(element("h2", "", {}, title), origin, limits, tally, holds);
   outlet.append(element("div", "range", {}, current, form.element, deletion));
+  facts.watch(() => answer && show(answer), signal);
   void repeat(look, refreshPause, signal);
 }
 

@@ -51,7 +51,7 @@ export const timeMax = Date.UTC(9999, 0);
 
 export const defaultTombstoneAge = 86_400;
 
-export function sentencesOf(rule: Retention): readonly string[] {
+export function sentencesOf(rule: Retention, isCaptured: boolean): readonly string[] {
   const said: string[] = [];
   const say = (value: number | undefined, words: (value: number) => string) => {
     if (value !== undefined) said.push(words(value));
@@ -70,11 +70,16 @@ export function sentencesOf(rule: Retention): readonly string[] {
   );
   say(rule.expireAt, (at) => `Deletes the stream on ${dateAndTime(Math.min(at, timeMax) / 1000)}.`);
   if (said.length === 0) return ["Keeps all events."];
-  if (rule.guardConsumers) said.push("Keeps events until all consumers have processed them.");
-  if (rule.keepLatest)
-    said.push(
-      `Keeps the newest event of each key, and tombstones for ${writeAmount(rule.tombstoneAge ?? defaultTombstoneAge, times)}.`,
-    );
+  if (said.length === 1 && rule.closeAfter !== undefined) return said; // It deletes nothing.
+  said.push(
+    rule.guardConsumers
+      ? "Keeps events until all consumers have processed them."
+      : "Deletes events even if a consumer has not processed them.",
+  );
+  const tombstones = `tombstones for ${writeAmount(rule.tombstoneAge ?? defaultTombstoneAge, times)}`;
+  if (isCaptured)
+    said.push(`Never deletes the current rows of the captured table, and keeps ${tombstones}.`);
+  else if (rule.keepLatest) said.push(`Keeps the newest event of each key, and ${tombstones}.`);
   if (rule.keepFromSnapshot) said.push("Keeps the newest snapshot and all later events.");
   return said;
 }

@@ -4,6 +4,7 @@ import type { Retention } from "@streamld/client";
 import { button, element } from "../dom/element.js";
 import { checkbox, confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { removeRule, setRule } from "../gateway/commands.js";
+import { describeConsumers } from "./holds.js";
 import {
   defaultTombstoneAge,
   pieces,
@@ -38,7 +39,11 @@ export interface RuleForm {
   readonly show: (rule: Retention, isOwn: boolean) => void;
 }
 
-export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm {
+export function ruleForm(
+  stream: string,
+  isCaptured: () => boolean,
+  changed: () => Promise<void>,
+): RuleForm {
   const fields = ruleFields();
   const outcome = new Outcome();
   const effects = element("div", "range__effects", { hidden: true });
@@ -60,10 +65,12 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
     const rule = fields.read();
     const { warnings, streams } = await setRule(stream, rule, { isTrial: true });
     if (JSON.stringify(fields.read()) !== JSON.stringify(rule)) return; // It was edited meanwhile.
+    const preview = streams?.[0];
     const save = () => void change(setRule(stream, rule), "Rule saved.");
     effects.replaceChildren(
-      ...describeRule(rule, warnings),
-      ...(streams?.[0]?.closes ? [element("p", "range__warning", {}, closeWarning)] : []),
+      ...describeRule(rule, isCaptured(), warnings),
+      ...(preview ? describeConsumers(preview) : []),
+      ...(preview?.closes ? [element("p", "range__warning", {}, closeWarning)] : []),
       button("button button--danger", "Save rule", save),
     );
     effects.hidden = false;
@@ -99,13 +106,19 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   onSubmit(form, outcome, look);
   const show = (rule: Retention, isOwn: boolean) => {
     remove.hidden = !isOwn;
-    if (!isTyped) fields.write(rule);
+    // A new rule starts with the inherited limits, but waits for consumers unless the operator opts out.
+    if (!isTyped) fields.write(isOwn ? rule : { ...rule, guardConsumers: true });
   };
+  show({}, false);
   return { element: form, show };
 }
 
-export function describeRule(rule: Retention, warnings?: readonly string[]): HTMLElement[] {
-  const items = sentencesOf(rule).map((words) => element("li", "", {}, words));
+export function describeRule(
+  rule: Retention,
+  isCaptured: boolean,
+  warnings?: readonly string[],
+): HTMLElement[] {
+  const items = sentencesOf(rule, isCaptured).map((words) => element("li", "", {}, words));
   const list = element("ul", "range__list", {}, ...items);
   const keyed = `This stream has keyed events, and the rule can delete the current value of a key. To prevent that, select “${keepLatestLabel}”.`;
   const texts = (warnings ?? []).map((warning) =>
@@ -156,7 +169,7 @@ function ruleFields() {
       rule[name] = value;
     }
     if (end.value) rule.expireAt = new Date(end.value).getTime();
-    for (const [name, { input }] of Object.entries(flags)) if (input.checked) rule[name] = true;
+    for (const [name, { input }] of Object.entries(flags)) rule[name] = input.checked;
     return rule;
   };
   const write = (rule: Retention) => {
