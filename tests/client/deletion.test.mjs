@@ -96,16 +96,16 @@ describe("the client", () => {
     assert.equal(getSnapshot().error, undefined);
   });
 
-  it("sets, finds and removes rules", async (t) => {
+  it("sets, finds and removes rules, which wait for consumers unless they opt out", async (t) => {
     const client = connect(t, gateway);
     await fill(gateway, "log/1", 1);
     const rest = { source: "store", removed: { events: 0, streams: 0 } };
 
     await client.setRetention({ prefix: "log/" }, { age: 3600 });
-    await client.setRetention("log/1", { count: 5 });
-    assert.deepEqual(await client.getRetention("log/1"), { stream: "log/1", count: 5, ...rest });
+    await client.setRetention("log/1", { count: 5, guardConsumers: false });
+    assert.deepEqual(await client.getRetention("log/1"), { stream: "log/1", count: 5, guardConsumers: false, ...rest });
     await client.removeRetention("log/1");
-    assert.deepEqual(await client.listRetention(), [{ prefix: "log/", age: 3600, ...rest }]);
+    assert.deepEqual(await client.listRetention(), [{ prefix: "log/", age: 3600, guardConsumers: true, ...rest }]);
     await client.removeRetention({ prefix: "log/" });
     assert.equal(await client.getRetention("log/1"), undefined);
     await assert.rejects(client.setRetention("log/1", { count: -1 }), { name: "StreamldError" });

@@ -9,7 +9,7 @@ import { GapError } from "../../web/client/dist/index.js";
 import { record } from "../support/client.mjs";
 import { startGateway } from "../support/gateway.mjs";
 import { fill, publishBatch } from "../support/http.mjs";
-import { keepCopy, renewEpochs } from "../support/restore.mjs";
+import { backUpStore, keepCopy, renewEpochs } from "../support/restore.mjs";
 import { deleteStream } from "../support/retention.mjs";
 import { until } from "../support/wait.mjs";
 import { connectOver, everyTransport } from "./support/every_transport.mjs";
@@ -52,6 +52,41 @@ for (const transport of everyTransport)
       await work();
 
       assert.deepEqual(processed, [1, 2, 3, 4, 5, 1, 2, 3, 104, 105, 106]);
+    });
+
+    it("restarted workers of a stream and of a pattern continue from where they were in the backup", async (t) => {
+      const gateway = await startGateway(t);
+      /** Runs each worker with a new client until it has processed `last`, and returns the payloads. */
+      const work = async (last) => {
+        const client = connectOver(t, gateway, transport);
+        const run = async (events, save) => {
+          const processed = [];
+          for await (const event of events) {
+            await save(event, events);
+            processed.push(event.payload);
+            if (event.payload === last) return processed;
+          }
+        };
+        const results = await Promise.all([
+          run(client.subscribe("orders", { consumer: "mailer" }), ({ sequence }) => client.saveOffset("orders", "mailer", sequence)),
+          run(client.subscribeMatching("ord*", { consumer: "audit" }), (_, { position }) => client.savePosition("ord*", "audit", position)),
+        ]);
+        client.close();
+        return results.map(String);
+      };
+      await publishBatch(gateway, "orders", [1, 2, 3]);
+      await work(2);
+      const restore = await backUpStore(gateway, "earlier");
+      await publishBatch(gateway, "orders", [4, 5]);
+      assert.deepEqual(await work(5), ["3,4,5", "3,4,5"]);
+
+      await gateway.stop();
+      await restore();
+      await gateway.start();
+      await publishBatch(gateway, "orders", [104, 105]);
+
+      assert.deepEqual(await work(104), ["3,104", "3,104"]);
+      assert.deepEqual(await work(105), ["105", "105"]);
     });
 
     it("a loop saves in its event's epoch, although it and another subscription have continued in the next one", async (t) => {

@@ -36,6 +36,10 @@ class Gateway:
             self._process = subprocess.Popen(command, cwd=self.path, env={}, stdout=subprocess.PIPE, stderr=log)
         assert any(b"listening on" in line for line in self._process.stdout), (self.path / "log").read_text()
 
+    def stop(self):
+        self._process.terminate()
+        self._process.communicate()
+
     def kill(self):
         self._process.kill()
         self._process.wait()

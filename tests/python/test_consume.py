@@ -1,3 +1,5 @@
+import shutil
+
 from case import ClientCase, payloads
 from servers import html_page
 
@@ -58,6 +60,22 @@ class Consume(ClientCase):
         self.gateway.command("delete", "later", "--even-unhandled", "--yes")
         with self.fails_with("gap"):
             events.save()
+
+    def test_a_restarted_worker_continues_from_the_offset_in_a_copied_backup(self):
+        self.client.save_offset(self.stream, "worker", 2)
+        self.gateway.command("backup", "streamld.db", "copy.db")
+        self.client.publish(self.stream, "lost")
+        events = self.client.consume(self.stream, "worker")
+        self.assertEqual([next(events).payload for _ in range(3)], [3, 4, "lost"])
+
+        self.gateway.stop()
+        shutil.copyfile(self.gateway.path / "copy.db", self.gateway.path / "streamld.db")
+        self.gateway.start()
+        self.client.publish(self.stream, "new")
+
+        with self.fails_with("gap"):
+            events.save()
+        self.assertEqual(payloads(self.client.consume(self.stream, "worker", follow=False)), [3, 4, "new"])
 
     def test_a_retried_save_does_not_reach_a_restored_stream(self):
         def restore():

@@ -227,7 +227,10 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
 export interface PatternStart extends Pick<SubscribeOptions, "last" | "since"> {
   /** Start with the newest event of each key in each stream. To resume, pass `after` and `removals: true`. */
   readonly from?: "latest";
-  /** Start after the position that `savePosition` saved for this consumer and pattern. */
+  /**
+   * Start after the position that `savePosition` saved for this consumer and pattern. After a restore, that is the
+   * position in the backup.
+   */
   readonly consumer?: string;
 }
 
@@ -441,7 +444,10 @@ export interface DeleteOptions {
    * Delete only if this is the stream's newest sequence number. Otherwise the call rejects with `precondition-failed`.
    */
   readonly head?: number;
-  /** Delete only if every consumer has processed all events. Otherwise the call rejects with `consumers-behind`. */
+  /**
+   * Delete only if every consumer of the stream has processed all events. Otherwise the call rejects with
+   * `consumers-behind`. The default is false, and consumers of patterns are not checked.
+   */
   readonly guardConsumers?: boolean;
   /** Cancels the request. Without a signal, the request times out after 30 seconds. */
   readonly signal?: AbortSignal;
@@ -461,9 +467,15 @@ export interface Retention {
   readonly closeAfter?: number;
   /** Delete the stream at this time, in milliseconds since 1970. */
   readonly expireAt?: number;
-  /** Keep events that any consumer has not processed yet, even if they exceed a limit. */
+  /**
+   * Keep events that a consumer of the stream or of a matching pattern has not processed yet, even if they exceed a
+   * limit. The default is true.
+   */
   readonly guardConsumers?: boolean;
-  /** Keep the newest event of each key for `from: "latest"`, even if it exceeds a limit. */
+  /**
+   * Keep the newest event of each key for `from: "latest"`, even if it exceeds a limit. A rule always does so for a
+   * captured stream.
+   */
   readonly keepLatest?: boolean;
   /** During compaction, keep tombstones until they are this many seconds old. The default is 86,400 (one day). */
   readonly tombstoneAge?: number;
@@ -478,6 +490,7 @@ export type RetentionTarget = string | { readonly prefix: string };
 export interface RetentionRule extends Retention {
   readonly stream?: string;
   readonly prefix?: string;
+  readonly guardConsumers: boolean;
   /** `store` if the rule is saved in the store, `configuration` if it comes from the gateway's settings. */
   readonly source: "store" | "configuration";
   /** Present if the rule can delete events that a reader needs. Lists of rules omit it. */
