@@ -94,8 +94,7 @@ void make_shareable_file(const std::string& path) noexcept {
     std::error_code fault;
     for (int links = 0; links < links_max && std::filesystem::is_symlink(file, fault); ++links)
         file = file.parent_path() / std::filesystem::read_symlink(file, fault);
-    if (::mknod(file.c_str(), S_IFREG | 0660, 0) == 0)
-        std::filesystem::remove(file += marker_suffix, fault);
+    static_cast<void>(::mknod(file.c_str(), S_IFREG | 0660, 0));
 }
 
 std::string missing_file_rights(const std::string& path) {

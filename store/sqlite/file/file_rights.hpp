@@ -12,7 +12,6 @@ namespace streamld::store::sqlite {
 /// Makes an empty database file, unless there is one, for its owner and, as far as the umask
 /// allows, its group. SQLite would use 0644, and gives -wal and -shm the mode of the database. A
 /// failure is left to SQLite, which fails for the same reason.
-/// A new database is no restore, so this removes the marker file of an earlier one.
 void make_shareable_file(const std::string& path) noexcept;
 
 /// This follows the database's name in that of its marker file; see watch/marker_file.hpp.

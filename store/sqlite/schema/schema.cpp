@@ -2,11 +2,13 @@
 
 #include "store/common/embedded_sql.hpp"
 #include "store/common/secret.hpp"
+#include "store/sqlite/file/file_rights.hpp"
 #include "store/sqlite/file/statistics.hpp"
 
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <unistd.h>
 
 namespace streamld::store::sqlite {
 
@@ -91,6 +93,12 @@ std::string drop_outdated_view(connection& db, const reference_schema& reference
     return users_triggers;
 }
 
+/// Otherwise a new store would look like a restore of the one that had its path before.
+void remove_earlier_marker(connection& db) {
+    const std::string file = sqlite3_db_filename(db.raw(), "main");
+    if (!file.empty()) ::unlink((file + marker_suffix).c_str());
+}
+
 } // namespace
 
 std::string outdated_view(connection& db) {
@@ -166,6 +174,7 @@ std::string prepare_schema(connection& db, const std::string& path) {
         supported_format(db, path); // Another process may have been faster.
         // A database that an application created keeps its own mark.
         if (db.integer_of("SELECT count(*) FROM sqlite_schema") == 0) db.execute(mark_file);
+        if (schema_objects(db).empty()) remove_earlier_marker(db);
         drop_unusable_tables(db, path, reference);
         const std::string users_triggers = drop_outdated_view(db, reference);
         create_missing_objects(db, reference);

@@ -30,6 +30,7 @@ restore_marker::restore_marker(engine_services& engine, bool is_enabled)
 
 void restore_marker::stop() {
     thread_.stop();
+    failed_change_ = -1;
     if (std::exchange(is_enabled_, false)) update();
     db_.reset();
 }
@@ -97,6 +98,8 @@ bool restore_marker::try_update(bool has_write_lock) {
         if (current.publish.change > old.publish.change) write(current, false);
         return true;
     }
+    // An idle gateway must not take the write lock each second, which can disturb the application.
+    if (id.empty() && current.publish.change == failed_change_) return true;
     if (!has_write_lock) return false;
     if (!can_have_file_ || !write(current, true))
         db_->run("DELETE FROM streamld_meta WHERE key = ?1", restore_marker_key);
@@ -111,10 +114,12 @@ bool restore_marker::write(const marker_file& marker, bool is_durable) {
     try {
         write_marker(path_, marker, is_durable);
     } catch (const std::system_error& failure) {
+        failed_change_ = marker.publish.change;
         warn(failure.code().message());
         return false;
     }
     has_warned_ = false;
+    failed_change_ = -1;
     return true;
 }
 

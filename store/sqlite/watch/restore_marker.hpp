@@ -40,7 +40,8 @@ private:
     bool is_enabled_;
     bool can_have_file_ = false;
     bool has_warned_ = false;
-    heartbeat thread_; // Last, because it uses the others.
+    std::int64_t failed_change_ = -1; // The store's newest change when a write last failed.
+    heartbeat thread_;                // Last, because it uses the others.
 };
 
 } // namespace streamld::store::sqlite
