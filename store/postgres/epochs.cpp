@@ -54,7 +54,14 @@ void keep_epochs(const std::string& url, std::chrono::milliseconds patience) {
 boost::asio::awaitable<void>
 renew_epochs_once(connection& db, std::string known, deadline_t until) {
     query renew(query_file("renew_epochs"), known.empty() ? "0" : known, renewed_epoch_prefix);
-    auto opening = pipeline_of(begin_sql, lock_epochs, note_valid_journals(), std::move(renew));
+    // The deadline allows for many streams, but a shutdown must not wait that long for a lock.
+    auto opening = pipeline_of(
+        begin_sql,
+        "SET LOCAL lock_timeout = '5s'",
+        lock_epochs,
+        note_valid_journals(),
+        std::move(renew)
+    );
     query positions = renew_positions();
     co_await commit_with(db, std::move(opening), std::move(positions), until);
 }

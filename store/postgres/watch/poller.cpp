@@ -177,6 +177,10 @@ awaitable<void> poller::await_restore_check(deadline_t until, bool is_new_connec
         throw postgres_fault(
             error(errc::unavailable, unchecked), "57P03", "it may have been promoted"
         );
+    if (restores.is_renewing())
+        throw error(
+            errc::unavailable, "the database was restored, and its epochs are not renewed yet"
+        );
     if (!engine_.options.postgres.is_read_only) co_return;
     restores.require_no_loss();
     throw error(errc::unavailable, unchecked);

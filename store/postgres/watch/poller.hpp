@@ -32,8 +32,8 @@ public:
     /// At the start, after an outage and after a promotion, the database may lack events. This then
     /// waits for a poll, so that the epochs are renewed before a number is assigned or read again.
     /// A poll that fails also ends the wait. Throws error(errc::busy) at the deadline. An engine
-    /// that is read-only or has found a standby also throws if the poll has not verified the
-    /// database.
+    /// that is read-only, has found a standby or has failed to renew the epochs also throws if the
+    /// poll has not verified the database.
     boost::asio::awaitable<void> await_restore_check(deadline_t until, bool is_new_connection);
 
 private:

@@ -22,6 +22,9 @@ constexpr std::size_t observed_streams_max = 16384;
 // The last revision that added a function which the engine calls.
 constexpr int newest_function_revision = 4;
 
+// A renewal updates every stream, which can take longer than a poll may.
+constexpr std::chrono::minutes renewal_timeout{2};
+
 // Allows for a clock that is being adjusted. A failover takes longer than this.
 constexpr std::int64_t clock_tolerance_ms = 100;
 
@@ -101,10 +104,12 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     if (loss && may_write) {
         pending_loss_ = loss;
         // A dump that is being loaded would bring its old epochs after the renewal.
-        if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams)) {
+        is_renewing_ = now.is_complete && (!known_ || !known_->has_streams || now.has_streams);
+        if (!is_renewing_) {
             awaits_promotion_ = false; // If all streams were lost, only a publish ends this state.
             co_return std::nullopt;
         }
+        until = std::chrono::steady_clock::now() + renewal_timeout;
         co_await renew(db, now, until);
     }
     if (may_write && now.is_complete) {
@@ -276,6 +281,7 @@ bool restore_detector::accept(database_state now) {
     journal_head_ = std::max(journal_head_, now.journal_head);
     pending_loss_.reset();
     awaited_loss_.reset();
+    is_renewing_ = false;
     known_ = std::move(now);
     return has_new_epochs;
 }

@@ -65,6 +65,9 @@ public:
     /// True while the server is a standby that lacks observed commits.
     [[nodiscard]] bool is_standby_behind() const noexcept { return awaited_loss_.has_value(); }
 
+    /// True from the first attempt to renew the epochs until a check has reached a result.
+    [[nodiscard]] bool is_renewing() const noexcept { return is_renewing_; }
+
     /// True if this engine may write, and has found a standby but not yet verified a primary. A
     /// promotion keeps the connections open, so only another check can detect it.
     [[nodiscard]] bool awaits_promotion() const noexcept { return awaits_promotion_; }
@@ -137,6 +140,7 @@ private:
     std::optional<restore_cause> pending_loss_; // Stays set until the epochs are renewed.
     std::optional<restore_cause> awaited_loss_; // Only the primary can resolve it.
     bool awaits_promotion_ = false;
+    bool is_renewing_ = false;
     bool has_current_functions_ = false;
     bool has_warned_ = false;
     bool has_warned_of_marker_ = false;
