@@ -58,9 +58,10 @@ std::string exported(const std::string& url, const std::string& prefix = {}) {
     return text.str();
 }
 
+/// A planned move, after which the target's export equals the source's.
 store::move_report import_text(const std::string& text, const std::string& url) {
     std::istringstream from(text);
-    return store::import_store(from, url);
+    return store::import_store(from, url, {}, store::epoch_policy::keep);
 }
 
 /// What another program does to the tables, where each engine has its own names for them.

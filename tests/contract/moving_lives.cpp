@@ -1,6 +1,7 @@
-// Deleted streams, rules and attributes in exports, imports and restores.
+// Deleted streams, rules, attributes, epochs and positions in exports, imports and restores.
 
 #include "contract/life_verbs.hpp"
+#include "store/common/epoch.hpp"
 #include "store/maintenance.hpp"
 
 #include <sstream>
@@ -9,6 +10,7 @@ BOOST_AUTO_TEST_SUITE(contract_moving_lives)
 
 using namespace streamld::tests;
 using namespace streamld::tests::life;
+using streamld::store::epoch_policy;
 using streamld::store::errc;
 using streamld::store::retention_rule;
 
@@ -23,6 +25,28 @@ static std::string exported(const test_storage& from, const std::string& prefix 
 static void import_text(const std::string& text, const test_storage& to) {
     std::istringstream from(text);
     streamld::store::import_store(from, to.url());
+}
+
+static void move_text(const std::string& text, const test_storage& to) {
+    std::istringstream from(text);
+    streamld::store::import_store(from, to.url(), {}, epoch_policy::keep);
+}
+
+static std::string epoch_in(contract_store& opened, const std::string& stream = "a") {
+    return opened.fixture.info(stream).value().bounds.epoch;
+}
+
+static void save_position(store_fixture& in, const std::string& consumer, const std::string& at) {
+    BOOST_TEST(in.loop.await(in.engine().save_pattern_consumer({"*", consumer, at}, "", in_time()))
+    );
+}
+
+/// In the order of the consumers' names.
+static std::vector<std::string> saved_positions(store_fixture& in) {
+    std::vector<std::string> positions;
+    for (const auto& each : in.loop.await(in.engine().pattern_consumers("*", "", 99, in_time())))
+        positions.push_back(each.position);
+    return positions;
 }
 
 BOOST_DATA_TEST_CASE(all_of_them_reach_every_engine_also_when_imported_twice, engines(), from) {
@@ -42,8 +66,8 @@ BOOST_DATA_TEST_CASE(all_of_them_reach_every_engine_also_when_imported_twice, en
 
     for (const auto& to : engines()) {
         contract_store target(to);
-        import_text(text, *target.storage);
-        import_text(text, *target.storage);
+        move_text(text, *target.storage);
+        move_text(text, *target.storage);
 
         BOOST_TEST(exported(*target.storage) == text);
         BOOST_TEST(streamld::store::verify(target.storage->url()).is_whole());
@@ -97,6 +121,118 @@ BOOST_DATA_TEST_CASE(restore_renews_the_epoch_of_a_journal_without_streams, engi
     opened.fixture.open();
     BOOST_TEST(journal_page(opened.fixture).epoch != before);
     BOOST_TEST(opened.fixture.publish("a", "2") == 2);
+}
+
+BOOST_DATA_TEST_CASE(an_import_gives_epochs_that_repeat_only_in_the_same_store, engines(), tried) {
+    contract_store source(tried);
+    contract_store target(tried);
+    contract_store other(tried);
+    for (const char* stream : {"a", "b"})
+        source.fixture.publish(stream, "1");
+    import_text(exported(*source.storage), *target.storage);
+    const std::string first = epoch_in(target);
+    source.fixture.publish("a", "2");
+
+    import_text(exported(*source.storage), *target.storage);
+    import_text(exported(*source.storage), *other.storage);
+
+    BOOST_TEST(streamld::store::is_renewed(first));
+    BOOST_TEST(first.size() == epoch_in(source).size());
+    BOOST_TEST(epoch_in(target) == first);
+    BOOST_TEST(epoch_in(target, "b") != first);
+    BOOST_TEST(epoch_in(other) != first);
+    BOOST_TEST(target.fixture.read_all("a").events.size() == 2U);
+    BOOST_TEST(streamld::store::verify(target.storage->url()).is_whole());
+}
+
+BOOST_DATA_TEST_CASE(a_stream_that_has_the_sources_epoch_keeps_it, engines(), tried) {
+    contract_store source(tried);
+    contract_store target(tried);
+    source.fixture.publish("a", "1");
+    move_text(exported(*source.storage), *target.storage);
+    source.fixture.publish("a", "2");
+    source.fixture.publish("b", "1");
+
+    import_text(exported(*source.storage), *target.storage);
+
+    BOOST_TEST(epoch_in(target) == epoch_in(source));
+    BOOST_TEST(target.fixture.read_all("a").events.size() == 2U);
+    BOOST_TEST(epoch_in(target, "b") != epoch_in(source, "b"));
+}
+
+BOOST_DATA_TEST_CASE(an_import_cannot_keep_epochs_that_an_earlier_one_renewed, engines(), tried) {
+    contract_store source(tried);
+    contract_store target(tried);
+    source.fixture.publish("a", "1");
+    import_text(exported(*source.storage), *target.storage);
+    const std::string before = exported(*target.storage);
+    source.fixture.publish("a", "2");
+
+    BOOST_CHECK_EXCEPTION(
+        move_text(exported(*source.storage), *target.storage),
+        streamld::store::error,
+        [](const streamld::store::error& fault) {
+            return fault.which() == errc::precondition &&
+                   fault.detail().find("omit --keep-epochs") != std::string::npos;
+        }
+    );
+
+    BOOST_TEST(exported(*target.storage) == before);
+}
+
+BOOST_DATA_TEST_CASE(an_imported_rule_without_the_guard_does_not_get_it, engines(), tried) {
+    contract_store source(tried);
+    contract_store target(tried);
+    const retention_rule unguarded{.scope = {"a"}, .count = 1, .guard_consumers = false};
+    set_rule(source.fixture, unguarded);
+
+    import_text(exported(*source.storage), *target.storage);
+
+    BOOST_CHECK(rules(target.fixture, false) == std::vector{unguarded});
+}
+
+BOOST_DATA_TEST_CASE(a_renewal_keeps_only_valid_pattern_positions_valid, engines(), tried) {
+    contract_store opened(tried);
+    store_fixture& store = opened.fixture;
+    store.publish_many("a", 3);
+    const auto before = journal_page(store);
+    const std::string head = '-' + std::to_string(before.head);
+    const std::string ahead = before.epoch + '-' + std::to_string(before.head + 1);
+    const std::string foreign = std::string(16, 'f') + head;
+    save_position(store, "ahead", ahead);
+    save_position(store, "beginning", "0");
+    save_position(store, "foreign", foreign);
+    save_position(store, "head", before.epoch + head);
+    save_position(store, "inside", before.epoch + head + ".2");
+
+    for (int renewal = 0; renewal < 2; ++renewal) {
+        store.close();
+        streamld::store::renew_epochs(opened.storage->url());
+        store.open();
+
+        const std::string epoch = journal_page(store).epoch;
+        const std::vector<std::string> expected{
+            ahead, "0", foreign, epoch + head, epoch + head + ".2"};
+        BOOST_TEST(epoch != before.epoch);
+        BOOST_TEST(saved_positions(store) == expected, boost::test_tools::per_element());
+    }
+    BOOST_TEST(streamld::store::verify(opened.storage->url()).consumers == 5U);
+}
+
+BOOST_DATA_TEST_CASE(an_imported_pattern_position_stays_valid_after_a_renewal, engines(), tried) {
+    contract_store source(tried);
+    contract_store target(tried);
+    source.fixture.publish_many("a", 3);
+    const auto journal = journal_page(source.fixture);
+    const std::string head = '-' + std::to_string(journal.head);
+    save_position(source.fixture, "c", journal.epoch + head);
+    import_text(exported(*source.storage), *target.storage);
+    target.fixture.close();
+
+    streamld::store::renew_epochs(target.storage->url());
+
+    target.fixture.open();
+    BOOST_TEST(saved_positions(target.fixture).at(0) == journal_page(target.fixture).epoch + head);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

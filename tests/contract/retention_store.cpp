@@ -3,6 +3,7 @@
 #include "store/retention_store.hpp"
 
 #include "contract/life_verbs.hpp"
+#include "store/capture/operations.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 
@@ -11,8 +12,10 @@ BOOST_AUTO_TEST_SUITE(contract_retention_store)
 using streamld::store::is_postgres_url;
 using streamld::store::lock_policy;
 using streamld::store::offset_t;
+using streamld::store::pattern_consumer;
 using streamld::store::retention_action;
 using streamld::store::retention_store_of;
+using streamld::store::ruled_stream;
 using streamld::tests::contract_store;
 using streamld::tests::engines;
 using streamld::tests::in_time;
@@ -39,6 +42,32 @@ void run_plain_sql(const std::string& url, const char* postgres, const char* sql
         plain_sqlite(streamld::store::sqlite_path(url)).run(sqlite);
 }
 
+std::vector<streamld::store::retention_state>
+inspect(store_fixture& store, const std::vector<ruled_stream>& streams) {
+    return store.loop.await(retention_store_of(store.engine()).inspect(streams, 1, in_time()));
+}
+
+void save_position(store_fixture& store, const pattern_consumer& consumer) {
+    BOOST_TEST(store.loop.await(store.engine().save_pattern_consumer(consumer, "", in_time())));
+}
+
+/// Returns `pattern/consumer=position` for each consumer, and `|` after each page.
+std::string consumer_pages(
+    store_fixture& store, const std::vector<std::string>& names, std::size_t limit = 99
+) {
+    std::string text;
+    for (pattern_consumer after;;) {
+        const auto page = store.loop.await(
+            retention_store_of(store.engine()).pattern_consumers_of(names, after, limit, in_time())
+        );
+        if (page.empty()) return text;
+        for (const pattern_consumer& each : page)
+            text += each.pattern + '/' + each.consumer + '=' + each.position + ' ';
+        text += '|';
+        after = page.back();
+    }
+}
+
 } // namespace
 
 BOOST_DATA_TEST_CASE(inspect_finds_the_events_that_exceed_each_age, engines(), tried) {
@@ -52,7 +81,7 @@ BOOST_DATA_TEST_CASE(inspect_finds_the_events_that_exceed_each_age, engines(), t
         "UPDATE streamld.event SET created_at = sequence, millisecond = 5 WHERE sequence > 3",
         "UPDATE streamld_event SET created_at = id & 255, millisecond = 5"
     );
-    std::vector<streamld::store::ruled_stream> wanted{{"missing", {}}};
+    std::vector<ruled_stream> wanted{{"missing", {}}};
     for (std::int64_t cutoff = 1; cutoff <= 22; ++cutoff)
         wanted.push_back({"a", {.age = 100 - cutoff}});
 
@@ -80,7 +109,7 @@ BOOST_DATA_TEST_CASE(
         "UPDATE streamld_event SET created_at = iif(id & 255 = 7, 99, 1)"
     );
     const streamld::store::retention_rule rule{.age = 10};
-    const std::vector<streamld::store::ruled_stream> wanted{
+    const std::vector<ruled_stream> wanted{
         {"a", rule}, {"a", rule, 0, 4}, {"a", rule, 4, 4}, {"a", rule, 7, 100}};
 
     const auto states =
@@ -142,6 +171,33 @@ BOOST_DATA_TEST_CASE(only_postgres_limits_a_group_to_one_leader, engines(), trie
     BOOST_TEST(claim("other", "b", 9));
     BOOST_TEST(claim("g", "a", 0));
     BOOST_TEST(claim("g", "b", 9));
+}
+
+BOOST_DATA_TEST_CASE(only_postgres_passes_on_the_reports_of_its_leaders, engines(), tried) {
+    using texts = std::vector<std::string>;
+    contract_store opened(tried);
+    auto& retention = retention_store_of(opened.fixture.engine());
+    const auto reports_after = [&](const char* owner, int milliseconds, const char* report) {
+        const std::chrono::milliseconds duration(milliseconds);
+        opened.fixture.loop.await(
+            retention.claim_leadership({"g", owner, duration, report}, in_time())
+        );
+        return opened.fixture.loop.await(retention.leader_reports(in_time()));
+    };
+    if (!is_postgres_url(opened.storage->url())) {
+        BOOST_TEST(reports_after("a", 9000, "first").empty());
+        return;
+    }
+    const auto expiry = std::chrono::steady_clock::now() + std::chrono::seconds(8);
+    const texts first = reports_after("a", 9000, "first");
+    const texts renewed = reports_after("a", 9000, "two  words \u00e9");
+    const texts refused = reports_after("b", 9000, "other");
+    if (std::chrono::steady_clock::now() < expiry) {
+        BOOST_TEST(first == texts{"first"});
+        BOOST_TEST(renewed == texts{"two  words \u00e9"});
+        BOOST_TEST(refused == renewed);
+    }
+    opened.fixture.loop.until([&] { return reports_after("a", 0, "released").empty(); });
 }
 
 BOOST_DATA_TEST_CASE(protected_streams_are_listed_once_in_byte_order, engines(), tried) {
@@ -215,6 +271,97 @@ BOOST_DATA_TEST_CASE(a_lifetime_ends_at_the_next_event_of_its_key, engines(), tr
     BOOST_TEST(found == "1>3 2>none 3>5 4>0 5>0 | | 3>5 4>0 | | ");
     const auto page = store.read({.stream = "a", .after = 2});
     BOOST_TEST(lists.at(2).at(0).created_at == page.events.at(0).created_at_ms);
+}
+
+CONTRACT_CASE(inspect_names_the_slowest_consumer_even_if_the_rule_has_no_guard) {
+    for (const char* stream : {"a", "unread"})
+        store.publish_many(stream, 5);
+    store.save_offset("a", "ahead", 4);
+    store.save_offset("a", "slow \u00e9", 2);
+    store.save_offset("a", "zealous", 5);
+    const std::vector<ruled_stream> wanted{{"a", {.guard_consumers = false}}, {"unread", {}}};
+
+    const auto states = inspect(store, wanted);
+
+    BOOST_TEST(states.at(0).handled_through == 2);
+    BOOST_TEST(states.at(0).slowest_consumer == "slow \u00e9");
+    BOOST_TEST(states.at(1).handled_through == streamld::store::offset_max);
+    BOOST_TEST(states.at(1).slowest_consumer == "");
+    BOOST_TEST(!states.at(1).has_pattern_consumers);
+    save_position(store, {"other.*", "c", "0"});
+    BOOST_TEST(inspect(store, wanted).at(1).has_pattern_consumers);
+}
+
+CONTRACT_CASE(pattern_consumers_are_found_by_the_text_before_the_first_wildcard) {
+    for (const char* pattern : {"A*", "a%*", "a.*", "a.*.x", "a.1*", "a.12*", "a_*", "é*", "éa*"})
+        save_position(store, {pattern, "c", "0"});
+
+    BOOST_TEST(consumer_pages(store, {"a.1"}) == "a.*/c=0 a.*.x/c=0 a.1*/c=0 |");
+    BOOST_TEST(consumer_pages(store, {"a.2", "a.3", "éb"}) == "a.*/c=0 a.*.x/c=0 é*/c=0 |");
+    BOOST_TEST(consumer_pages(store, {"a", "z", "è"}) == "");
+    save_position(store, {"*.x", "c", "0"});
+    BOOST_TEST(consumer_pages(store, {"z"}) == "*.x/c=0 |");
+    BOOST_TEST(consumer_pages(store, {}) == "");
+}
+
+CONTRACT_CASE(pages_of_pattern_consumers_are_in_byte_order_and_count_only_matches) {
+    for (const char* pattern : {"c*", "b*", "a*"})
+        for (const char* consumer : {"é", "x", "Y"})
+            save_position(store, {pattern, consumer, "p"});
+
+    BOOST_TEST(
+        consumer_pages(store, {"a", "c"}, 2) == "a*/Y=p a*/x=p |a*/é=p c*/Y=p |c*/x=p c*/é=p |"
+    );
+}
+
+BOOST_DATA_TEST_CASE(inspect_reports_a_captured_stream_while_its_capture_exists, engines(), tried) {
+    contract_store opened(tried);
+    store_fixture& store = opened.fixture;
+    const std::string url = opened.storage->url();
+    constexpr const char* tables =
+        "CREATE TABLE one (id integer PRIMARY KEY); INSERT INTO one VALUES (1);"
+        "CREATE TABLE many (id integer PRIMARY KEY, tenant text NOT NULL);"
+        "INSERT INTO many VALUES (1, 'x')";
+    run_plain_sql(url, tables, tables);
+    streamld::store::install_capture(url, {.table = "one", .selection = "*"});
+    streamld::store::install_capture(url, {"many", "many.{tenant}", "*"});
+    for (const char* stream : {"one.x", "many"})
+        store.publish(stream, "1");
+    const auto captured_under = [&](const streamld::store::retention_rule& rule) {
+        std::vector<ruled_stream> wanted;
+        for (const char* stream : {"many", "many.x", "one", "one.x"})
+            wanted.push_back({stream, rule});
+        std::string names;
+        for (const auto& state : inspect(store, wanted))
+            if (state.is_captured) names += state.info.stream + ' ';
+        return names;
+    };
+
+    BOOST_TEST(captured_under({.count = 0}) == "many.x one ");
+    BOOST_TEST(captured_under({.expire_after = 60}) == "many.x one ");
+    streamld::store::remove_capture(url, {.table = "one"});
+    BOOST_TEST(captured_under({.count = 0}) == "many.x ");
+}
+
+BOOST_DATA_TEST_CASE(a_rule_waits_for_consumers_by_default_in_cpp_and_in_sql, engines(), tried) {
+    contract_store opened(tried);
+    set_rule(opened.fixture, {.scope = {"cpp"}, .count = 1});
+    run_plain_sql(
+        opened.storage->url(),
+        "SELECT streamld.set_retention('omitted', count => 1),"
+        " streamld.set_retention('null', count => 1, guard_consumers => NULL),"
+        " streamld.set_retention('off', count => 1, guard_consumers => false)",
+        "INSERT INTO streamld_retention (stream, count) VALUES ('omitted', 1);"
+        "INSERT INTO streamld_retention (stream, count, guard_consumers) "
+        "VALUES ('null', 1, NULL), ('off', 1, 0);"
+        "UPDATE streamld_retention SET count = 2"
+    );
+
+    const auto rules = streamld::tests::life::rules(opened.fixture, false);
+
+    BOOST_TEST(rules.size() == 4U);
+    for (const auto& rule : rules)
+        BOOST_TEST(rule.guard_consumers == (rule.scope.name != "off"), rule.scope.name);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

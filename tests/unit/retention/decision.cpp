@@ -69,14 +69,13 @@ BOOST_AUTO_TEST_CASE(the_largest_limits_do_not_overflow) {
     BOOST_TEST(at(1'800'000'000'000).next_at > 1'800'000'000'000);
 }
 
-BOOST_AUTO_TEST_CASE(a_guard_keeps_what_the_slowest_consumer_needs) {
+BOOST_AUTO_TEST_CASE(by_default_a_rule_keeps_what_the_slowest_consumer_needs) {
     rule.count = rule.expire_after = 0;
-    rule.guard_consumers = true;
     found.handled_through = 5;
     BOOST_TEST(!at(300'000).removes());
     found.handled_through = 49;
     BOOST_TEST(at(300'000).trim_through.value() == 49);
-    BOOST_TEST(at(300'000).held_through > 0);
+    BOOST_TEST(at(300'000).held_through == 50);
     found.handled_through = 50;
     BOOST_TEST(at(300'000).deletes);
 }
@@ -116,6 +115,74 @@ BOOST_AUTO_TEST_CASE(a_tombstone_is_purged_when_it_is_kept_and_old_enough) {
     BOOST_TEST(!at(1'149'999).purges_tombstones);
     BOOST_TEST(at(1'149'999).next_at == 1'150'000);
     BOOST_TEST(at(1'150'000).purges_tombstones);
+}
+
+BOOST_AUTO_TEST_CASE(the_slower_of_a_streams_and_a_patterns_consumer_limits_a_trim) {
+    rule.count = 10;
+    found.pattern_handled_through = 20;
+    BOOST_TEST(at(300'000).trim_through.value() == 20);
+    BOOST_TEST(at(300'000).held_through == 40);
+    found.handled_through = 15;
+    BOOST_TEST(at(300'000).trim_through.value() == 15);
+    found.handled_through = found.pattern_handled_through = 40;
+    BOOST_TEST(at(300'000).trim_through.value() == 40);
+    BOOST_TEST(at(300'000).held_through == 0);
+}
+
+BOOST_AUTO_TEST_CASE(the_consumer_of_a_pattern_holds_back_an_expiry) {
+    rule.expire_after = 5;
+    found.pattern_handled_through = 49;
+    BOOST_TEST(at(205'999).held_through == 0);
+    BOOST_TEST(!at(206'000).removes());
+    BOOST_TEST(at(206'000).held_through == 50);
+    found.pattern_handled_through = 50;
+    BOOST_TEST(at(206'000).deletes);
+}
+
+BOOST_AUTO_TEST_CASE(a_rule_without_the_guard_ignores_all_consumers) {
+    rule = {.count = 10, .expire_after = 5, .guard_consumers = false};
+    found.handled_through = found.pattern_handled_through = 0;
+    BOOST_TEST(at(205'999).trim_through.value() == 40);
+    BOOST_TEST(at(205'999).held_through == 0);
+    BOOST_TEST(at(206'000).deletes);
+}
+
+BOOST_AUTO_TEST_CASE(any_rule_compacts_a_captured_stream_and_purges_its_tombstones) {
+    rule.count = 10;
+    found.tombstone = 30;
+    found.tombstone_at = 150'000;
+    const auto purge_at = 150'000 + streamld::store::default_tombstone_age * 1000;
+    BOOST_TEST(!at(purge_at).keeps_latest);
+    BOOST_TEST(!at(purge_at).purges_tombstones);
+    found.is_captured = true;
+    BOOST_TEST(at(300'000).trim_through.value() == 40);
+    BOOST_TEST(at(300'000).keeps_latest);
+    BOOST_TEST(!at(purge_at - 1).purges_tombstones);
+    BOOST_TEST(at(purge_at).purges_tombstones);
+}
+
+BOOST_AUTO_TEST_CASE(a_stream_that_a_capture_needs_neither_expires_nor_counts_as_held) {
+    rule.expire_after = 5;
+    found.is_captured = found.is_needed_by_capture = true;
+    found.handled_through = 20;
+    BOOST_TEST(!at(216'000).removes());
+    BOOST_TEST(at(216'000).held_through == 0);
+    BOOST_TEST(at(216'000).next_at == 226'000);
+}
+
+BOOST_AUTO_TEST_CASE(an_emptied_tenant_waits_for_all_consumers_even_without_the_guard) {
+    rule = {.guard_consumers = false, .keep_latest = true};
+    found.emptied_through = 45;
+    BOOST_TEST(at(300'000).trim_through.value() == 45);
+    BOOST_TEST(at(300'000).held_through == 0);
+    found.handled_through = 30;
+    BOOST_TEST(at(300'000).trim_through.value() == 30);
+    found.pattern_handled_through = 20;
+    BOOST_TEST(at(300'000).trim_through.value() == 20);
+    BOOST_TEST(at(300'000).held_through == 45);
+    rule.count = 10;
+    BOOST_TEST(at(300'000).trim_through.value() == 40);
+    BOOST_TEST(at(300'000).held_through == 45);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

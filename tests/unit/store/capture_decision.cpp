@@ -29,7 +29,6 @@ capture_facts healthy_capture() {
         .name = "t", .columns = {"id", "name", "tenant", "private", "secret"}, .key = {"id"}};
     facts.plan.stream = "t.{tenant}";
     facts.plan.tenant_column = "tenant";
-    facts.target.keeps_latest = true;
     facts.has_published_rows = true;
     facts.swaps.emplace();
     return facts;
@@ -103,10 +102,6 @@ void all_columns(capture_facts& facts) {
     facts.record.selection = "*";
 }
 
-void lossy(capture_facts& facts) {
-    facts.target.keeps_latest = false;
-}
-
 void disabled(capture_facts& facts) {
     facts.record.has_disabled_triggers = true;
 }
@@ -123,10 +118,7 @@ std::vector<decision_case> traced_cases() {
         {"missed changes", {with_problem("changes-missed")}, "repair id name"},
         {"a direct publish", {with_problem("direct-publish")}, "repair id name"},
         {"a deleted tenant", {with_problem("stream-deleted")}, "repair id name"},
-        {"a deleted stream without a rule",
-         {with_problem("stream-deleted"), lossy},
-         "no retention rule"},
-        {"a lossy rule", {with_problem("rows-trimmed"), lossy}, "no retention rule"},
+        {"trimmed rows", {with_problem("rows-trimmed")}, "repair id name"},
         {"disabled triggers", {with_problem("triggers-missing"), disabled}, "disabled"},
         {"disabled triggers, for the command", {disabled, by_operator}, "repair id name"},
         {"a dropped column", {with_column("name", "")}, "repair id"},

@@ -45,6 +45,14 @@ BOOST_AUTO_TEST_CASE(idle_log_is_left_alone_when_it_is_small_or_settled) {
     BOOST_TEST((next_checkpoint(log, limits) == checkpoint_kind::none));
 }
 
+BOOST_AUTO_TEST_CASE(resting_pages_are_copied_once_even_if_the_log_is_small_and_settled) {
+    log.is_idle = log.has_resting_pages = true;
+    log.size = log.settled_size = 1;
+
+    BOOST_TEST((next_checkpoint(log, limits) == checkpoint_kind::passive));
+    BOOST_TEST((behind_passive(1) == checkpoint_kind::none));
+}
+
 BOOST_AUTO_TEST_CASE(log_in_use_beyond_its_share_starts_over) {
     log.size = 20;
 

@@ -144,4 +144,28 @@ BOOST_AUTO_TEST_CASE(an_adopted_position_names_the_new_journal_after_the_importe
     BOOST_TEST(position_text(position) == "own-6");
 }
 
+BOOST_AUTO_TEST_CASE(a_saved_position_resolves_only_if_the_journal_has_it) {
+    const std::string origin(16, 'a');
+    streamld::store::journal_page journal;
+    journal.epoch = epoch;
+    journal.head = 20;
+    journal.origins = streamld::store::origins_record(epoch, {{origin, 5}});
+    const std::vector<std::pair<std::string, std::optional<journal_place>>> table = {
+        {"0", journal_place{0}},
+        {epoch + "-20", journal_place{20}},
+        {epoch + "-14.3~20", journal_place{14, 3}},
+        {epoch + "-21", std::nullopt},
+        {origin + "-5", journal_place{5}},
+        {origin + "-6", std::nullopt},
+        {std::string(16, 'b') + "-1", std::nullopt},
+        {"", std::nullopt},
+        {epoch, std::nullopt},
+    };
+    for (const auto& [text, expected] : table)
+        BOOST_TEST((streamld::resolve_position(journal, text) == expected), text);
+
+    journal.epoch = std::string(16, 'c'); // A restore invalidates the origins too.
+    BOOST_TEST(!streamld::resolve_position(journal, origin + "-5"));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
