@@ -14,7 +14,8 @@ export async function command(args, input) {
 
 export const exportOf = (store, ...options) => command(["export", store, ...options]);
 
-export const move = async (from, to, ...options) => command(["import", to.store], await exportOf(from.store, ...options));
+/** A planned move, which keeps the epochs. The options are those of the export. */
+export const move = async (from, to, ...options) => command(["import", to.store, "--keep-epochs"], await exportOf(from.store, ...options));
 
 /** Positions belong to one store's journal, so equal streams can differ in them. */
 export const withoutPositions = (text) => text.replace(/,"(position|\w+Position|deletedHead)":\d+/g, "");

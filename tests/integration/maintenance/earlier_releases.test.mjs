@@ -39,7 +39,7 @@ async function oldStore(t, commit) {
 async function importedStore(t, exported) {
   const gateway = await startGateway(t);
   await gateway.stop();
-  await command(["import", gateway.store], exported);
+  await command(["import", gateway.store, "--keep-epochs"], exported);
   return gateway.store;
 }
 
@@ -66,6 +66,9 @@ async function documentedSql(store) {
     GROUP BY relname;`;
   return (await psqlOk(store, signatures)).split("\n");
 }
+
+/** Applies the changes that were made on purpose to a line of documentedSql(). Each needs an upgrade step in CHANGELOG.md. */
+const withIntendedChanges = (line) => line.replace("guard_consumers boolean DEFAULT false", "guard_consumers boolean DEFAULT true");
 
 /** Waits until each stream is current and has these rows. A row is written as its values, separated by colons. */
 async function assertRows(gateway, expected) {
@@ -107,7 +110,7 @@ for (const commit of format2Releases) {
   describe(`commit ${commit}`, () => {
     test("its documented functions and views are unchanged, in a new store and in an updated one", async (t) => {
       const old = await oldStore(t, commit);
-      const recorded = await documentedSql(old);
+      const recorded = (await documentedSql(old)).map(withIntendedChanges);
       assert.equal(recorded.length, usesPostgres ? 21 : 12);
       const fresh = await startGateway(t);
       // Capturing a table installs capture_problems.

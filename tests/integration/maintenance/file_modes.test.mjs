@@ -22,6 +22,7 @@ test("a new store is private, also if a symbolic link or an import creates it", 
   const gateway = await startGateway(t);
   await publish(gateway, "salaries", 1);
   assert.deepEqual(modesOfStore(gateway.path), ["640", "640", "640"]);
+  assert.equal(modeOf(`${gateway.path}-seen`), "640");
 
   const directory = dirname(operatorFile("", t));
   symlinkSync("target.db", join(directory, "link.db"));

@@ -83,7 +83,7 @@ for (const commit of [firstCommit, "3046d72", lastCommit]) {
 
     test("has an export that still imports", async (t) => {
       const { store } = await startGateway(t);
-      await command(["import", store], readFixture(commit, "export"));
+      await command(["import", store, "--keep-epochs"], readFixture(commit, "export"));
       await assertContents(store, commit);
       assert.equal(await verifiedFormat(store), 2);
     });

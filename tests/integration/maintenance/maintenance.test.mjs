@@ -221,7 +221,7 @@ test("an export goes through a pipe into a running gateway's store", async (t) =
   await fill(from, "trimmed", 1000, 900);
   const reader = call(to, "GET", at("s", "/events?after=0&wait=60"));
 
-  const piped = await run("bash", ["-o", "pipefail", "-c", '"$0" export "$1" | "$0" import "$2"', program, from.store, to.store]);
+  const piped = await run("bash", ["-o", "pipefail", "-c", '"$0" export "$1" | "$0" import --keep-epochs "$2"', program, from.store, to.store]);
 
   assert.deepEqual(piped, { code: 0, stdout: "2 streams, 5100 events\n", stderr: "" });
   assert.ok((await reader).json.events.length > 0, "who waited there got them");
@@ -235,7 +235,7 @@ test("an export as people save it is imported, or the message says what it becam
   const gateway = await startGateway(t);
   await fill(gateway, "s", 3);
   const text = await succeed("export", gateway.store);
-  const importing = (name, input) => run(program, ["import", join(gateway.dir, name)], { input });
+  const importing = (name, input) => run(program, ["import", "--keep-epochs", join(gateway.dir, name)], { input });
 
   for (const [name, saved] of [
     ["mark", `\ufeff${text}`],

@@ -9,12 +9,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { program, runToEnd, startGateway } from "../../support/gateway.mjs";
+import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { binaries, PostgresServer, psqlOk } from "../../support/postgres.mjs";
-import { run } from "../../support/process.mjs";
 import { letLook } from "../../support/restore.mjs";
 import { needsCommand } from "../../support/tools.mjs";
+import { command, exportOf } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 import { Deployment, postgresTool } from "./support/recovery.mjs";
 
@@ -47,6 +47,8 @@ async function recoverToPoint(d, before = () => {}) {
   backup.recoverTo("eight");
   await d.replaceServer(backup);
 }
+
+const keepEpochs = (d) => command(["restore", "--keep-epochs", d.server.url("postgres", "app")]);
 
 const dump = (d) => postgresTool("pg_dump", "--clean", "--if-exists", d.server.url());
 
@@ -84,17 +86,17 @@ const kept = {
     await d.stopGateway();
   },
   async "failover while no gateway runs, declared lossless by the operator"(d) {
-    const after = () => d.sql("DELETE FROM streamld.meta WHERE key = 'timeline';");
-    await failOver(d, { isLossless: true, before: () => d.stopGateway(), after });
+    await failOver(d, { isLossless: true, before: () => d.stopGateway(), after: () => keepEpochs(d) });
   },
   async "dump and restore of the current state"(d) {
     await readEverything(d);
     await load(d, await dump(d));
   },
-  async "logical replication, with SQL publishes before a gateway starts"(d) {
+  async "logical replication, declared complete, with SQL publishes before a gateway starts"(d) {
     await readEverything(d);
     await d.stopGateway();
     await d.replaceServer(await d.replicateLogically());
+    await keepEpochs(d);
     await publishBySql(d, 2);
   },
   async "logical replication under a running gateway"(d) {
@@ -164,6 +166,11 @@ const gap = {
     await restartGateway(d);
     await load(d, script);
     await until(async () => (await streamInfo(d.gateway, "s")).epoch !== d.epoch, "the next poll");
+  },
+  async "logical replication while no gateway runs, which looks like a restore"(d) {
+    await readEverything(d);
+    await d.stopGateway();
+    await d.replaceServer(await d.replicateLogically());
   },
   async "switch to a logical replica that lacks events"(d) {
     const replica = await d.replicateLogically();
@@ -271,20 +278,20 @@ describe("a gateway that starts on a standby with lost commits, which is promote
   });
 });
 
-test("an import into the oldest, empty stream keeps all epochs", async (t) => {
+test("an import into the oldest, empty stream is not taken for a restore", async (t) => {
   const source = await startGateway(t, { engine: "sqlite" });
   await publish(source, "imported", 1);
   const gateway = await startGateway(t);
   await call(gateway, "PUT", at("imported"));
   await publish(gateway, "other", 1);
-  const epochs = [(await streamInfo(source, "imported")).epoch, (await streamInfo(gateway, "other")).epoch];
+  const { epoch } = await streamInfo(gateway, "other");
   await letLook(gateway);
 
-  const exported = await runToEnd(["export", source.store]);
-  assert.equal((await run(program, ["import", gateway.store], { input: exported.stdout })).code, 0);
+  await command(["import", gateway.store], await exportOf(source.store));
   await letLook(gateway);
 
-  assert.deepEqual([(await streamInfo(gateway, "imported")).epoch, (await streamInfo(gateway, "other")).epoch], epochs);
+  assert.equal((await streamInfo(gateway, "other")).epoch, epoch);
+  assert.doesNotMatch(gateway.stderr, /was restored/);
 });
 
 test("a role that cannot read the timeline gets a warning, and a running gateway still detects a loss", async (t) => {

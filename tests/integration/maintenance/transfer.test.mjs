@@ -118,6 +118,7 @@ test("a target that is a physical copy of the source gives a gap once the two ha
   const source = await startGateway(t, { engine: "sqlite" });
   await publishTo(source, "a");
   await command(["backup", source.store, `${source.path}.copy`]);
+  await command(["restore", "--keep-epochs", `${source.path}.copy`]);
   const target = await startGateway(t, { store: `${source.path}.copy` });
   const first = await publishTo(source, "cb");
   await move(source, target);
@@ -166,11 +167,11 @@ test("an interrupted import that exceeds the memory for sorting resumes with the
   for (const stream of "acb".repeat(12)) await publishBatch(source, stream, payloads);
   const exported = await exportOf(source.store);
 
-  const interrupted = await run(program, ["import", target.store], { input: exported.slice(0, -3e6) });
+  const interrupted = await run(program, ["import", target.store, "--keep-epochs"], { input: exported.slice(0, -3e6) });
 
   assert.match(interrupted.stderr, /cut off/);
   await command(["verify", target.store]);
-  assert.match(await command(["import", target.store], exported), /360 events, \d+ of them already/);
+  assert.match(await command(["import", target.store, "--keep-epochs"], exported), /360 events, \d+ of them already/);
   assert.ok((await exportOf(target.store)) === exported);
 });
 
@@ -186,7 +187,7 @@ test("kept events and compaction rules move, also if compaction overtakes an ear
   await setKeys(source, "t", ["a", "b", "c", "a", "d"], 1);
   await compact(source, "t", 5);
   await assertMoves({ a: 1, b: 1, c: 1, d: 1 });
-  assert.match(await exportOf(target.store), /"version":4.*"snapshotTrimmed":true.*"tombstoneAge":3600,"keepLatest":true,"keepFromSnapshot":true/s);
+  assert.match(await exportOf(target.store), /"version":4.*"snapshotTrimmed":true.*"tombstoneAge":3600,.*"keepLatest":true,"keepFromSnapshot":true/s);
 
   await setKeys(source, "t", ["a"], 2);
   await deleteKey(source, "t", "b");

@@ -26,6 +26,7 @@ test("an origin that reuses numbers in the same epoch is refused until it renews
   await origin.stop();
   for (const suffix of ["-wal", "-shm"]) rmSync(origin.path + suffix, { force: true });
   copyFileSync(`${origin.path}.backup`, origin.path);
+  await succeeds("restore", "--keep-epochs", origin.path); // The origin cannot detect the restore of a disk's snapshot either.
   await startAgain(origin);
   await logs(edge, /upstream has fewer events.*streamld restore/);
   // The copy is stale at once, and the next survey ends its subscriptions.

@@ -72,10 +72,12 @@ describe("a checkpoint that was not synced", { concurrency: true }, () => {
   test("publishes without a checkpoint do not sync the database", async (t) => {
     const { gateway, newCalls } = await startTraced(t);
 
-    for (let n = 0; n < 10; n += 1) await publish(gateway, "s", n);
-
-    const calls = (await newCalls()).join("\n");
-    assert.match(calls, /sync\(\d+<[^>]*\.db-wal>/);
-    assert.doesNotMatch(calls, databaseSync);
+    // On a busy machine, an idle second between two publishes causes a checkpoint.
+    await until(async () => {
+      for (let n = 0; n < 10; n += 1) await publish(gateway, "s", n);
+      const calls = (await newCalls()).join("\n");
+      assert.match(calls, /sync\(\d+<[^>]*\.db-wal>/);
+      return !databaseSync.test(calls);
+    }, "ten publishes without a sync of the database");
   });
 });

@@ -56,12 +56,13 @@ struct store_and_backup {
 BOOST_FIXTURE_TEST_SUITE(store_sqlite_restore, store_and_backup)
 
 BOOST_AUTO_TEST_CASE(one_that_is_stopped_leaves_no_files) {
+    const std::ptrdiff_t before = count_files();
     int step = 0;
     for (; is_stopped_at(step); ++step)
-        BOOST_TEST(count_files() == 2, "stopped at step " << step);
+        BOOST_TEST(count_files() == before, "stopped at step " << step);
 
     BOOST_TEST(step >= 3);
-    BOOST_TEST(count_files() == 3);
+    BOOST_TEST(count_files() == before + 1);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
