@@ -1,7 +1,6 @@
 #include "retention/keeper.hpp"
 
 #include "base/moment.hpp"
-#include "retention/pattern_guard.hpp"
 #include "retention/rule_metrics.hpp"
 #include "store/health.hpp"
 
@@ -147,6 +146,7 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
         survey_.clear();
         tenants_.clear();
         own_holds_.clear();
+        held_by_patterns_.clear();
     }
     lookout_.schedule_changes(is_leader);
     for (const auto& prefix : tenants_.notice_templates(now_))
@@ -200,14 +200,18 @@ keeper::plan_batch(std::vector<std::string> names) {
     // The survey keeps the order, and omits the streams that no longer exist or have no rule.
     auto next = streams.begin();
     for (const std::string& name : names) {
-        if (next != streams.end() && next->found.info.stream == name)
+        if (next != streams.end() && next->found.info.stream == name) {
             ++next;
-        else
-            own_holds_.forget(name);
+            continue;
+        }
+        own_holds_.forget(name);
+        held_by_patterns_.forget(name);
     }
     if (lookout_.is_leader()) {
         co_await tenants_.examine(streams, now_);
-        co_await find_pattern_consumers(engine_, guarded_removals(streams, now_), call_deadline());
+        co_await find_pattern_consumers(
+            engine_, guarded_removals(streams, now_), call_deadline(), &held_by_patterns_
+        );
     }
     std::vector<planned_action> batch;
     for (surveyed_stream& stream : streams) {

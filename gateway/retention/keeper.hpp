@@ -22,6 +22,7 @@
 #include "retention/leader_lease.hpp"
 #include "retention/leases.hpp"
 #include "retention/lookout.hpp"
+#include "retention/pattern_guard.hpp"
 #include "retention/rule_registry.hpp"
 #include "retention/survey.hpp"
 
@@ -73,6 +74,7 @@ private:
     // No notification reports the end of these two conditions, so the streams are polled in turn.
     agenda guarded_; // Consumers hold back a deletion.
     agenda retries_; // A write did not succeed.
+    held_streams held_by_patterns_;
     hold_list own_holds_;
     std::vector<hold> reported_holds_;
     clock::time_point next_leader_report_;

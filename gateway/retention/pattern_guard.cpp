@@ -1,16 +1,20 @@
 #include "retention/pattern_guard.hpp"
 
 #include "base/name_pattern.hpp"
-#include "hub/pattern/past_heads.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
-#include <map>
+#include <span>
 
 namespace streamld::retention {
 
 namespace {
 
 constexpr std::size_t guarded_consumers_page = 1000;
+// An engine follows the entries of this many streams without scanning those of the others.
+constexpr std::size_t searched_streams_max = 64;
+constexpr std::size_t searched_entries_per_stream = 4;
+constexpr std::size_t remembered_streams_max = 131'072;
 
 struct placed_consumer {
     store::pattern_consumer saved;
@@ -29,8 +33,12 @@ struct slowest_consumers {
              name != names.end() && name->starts_with(pattern.prefix);
              ++name) {
             auto& slowest = of_streams[static_cast<std::size_t>(name - names.begin())];
-            if ((!slowest || place < slowest->place) && pattern.has(*name))
-                slowest = {saved, place};
+            // A consumer that is loading a table still needs the rows of the remaining streams.
+            const bool needs_rows = place.table_stream && *name >= *place.table_stream;
+            journal_place reached{needs_rows ? 0 : place.entry};
+            if (!place.table_stream) reached.sequence = place.sequence;
+            if ((!slowest || reached < slowest->place) && pattern.has(*name))
+                slowest = {saved, reached};
         }
     }
 };
@@ -55,57 +63,90 @@ boost::asio::awaitable<slowest_consumers> find_slowest_consumers(
     }
 }
 
-boost::asio::awaitable<store::verdict> rewind_until(
-    store::engine& engine,
-    journal_position position,
-    std::span<store::stream_info> streams,
-    store::deadline_t deadline
-) {
-    hub_limits limits;
-    limits.read_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
-        deadline - std::chrono::steady_clock::now()
-    );
-    const search_timer timer(limits);
-    const store::verdict verdict = co_await rewind_heads(engine, limits, position, streams, timer);
-    co_return verdict;
+/// The streams of a search, with their heads, which the search lowers.
+using pending_heads = std::map<std::string_view, store::offset_t*>;
+
+store::journal_request next_entries_of(const pending_heads& streams, std::int64_t after) {
+    store::journal_request request{.after = after, .prefix = std::string(streams.begin()->first)};
+    while (!streams.rbegin()->first.starts_with(request.prefix) || !store::is_utf8(request.prefix))
+        request.prefix.pop_back();
+    for (const auto& [stream, head] : streams)
+        request.wanted_streams.emplace_back(stream);
+    request.entries_max = searched_entries_per_stream * streams.size();
+    return request;
 }
 
-/// Sets how far a reader at `position` has processed each of the streams.
+/// Lowers each head to the last event before `place`, which the stream's next entry shows.
+boost::asio::awaitable<void> rewind_to(
+    store::engine& engine, journal_place place, pending_heads streams, store::deadline_t deadline
+) {
+    std::int64_t after = place.is_inside_entry() ? place.entry - 1 : place.entry;
+    // Later entries than those of the first page's snapshot are newer than the heads.
+    for (std::int64_t end = store::offset_max; !streams.empty() && after < end;) {
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw store::error(store::errc::busy, "the search of the journal took too long");
+        const store::journal_request request = next_entries_of(streams, after);
+        const store::journal_page page = co_await engine.read_journal(request, deadline);
+        for (const store::journal_entry& entry : page.entries) {
+            const auto head = streams.extract(entry.stream);
+            if (!head) continue;
+            store::offset_t last = entry.position == place.entry ? place.sequence : entry.after;
+            // The stream has been created again since then, so all its events are newer.
+            if (entry.kind == store::journal_kind::deletion) last = 0;
+            *head.mapped() = std::min(*head.mapped(), last);
+        }
+        end = std::min(end, page.head);
+        after = page.scanned;
+    }
+}
+
 boost::asio::awaitable<void> find_processed(
     store::engine& engine,
-    journal_position position,
-    const std::vector<findings*>& streams,
+    journal_place place,
+    std::span<findings* const> streams,
     store::deadline_t deadline
 ) {
-    const journal_place place = position.place;
-    const bool is_inside = place.is_inside_entry() && !place.table_stream;
-    std::string current_stream; // That of the entry which the reader has partly processed.
-    if (is_inside) {
-        const store::journal_request request{.after = --position.place.entry, .entries_max = 1};
-        const store::journal_page page = co_await engine.read_journal(request, deadline);
-        if (!page.entries.empty() && page.entries.front().position == place.entry)
-            current_stream = page.entries.front().stream;
-    }
-    std::vector<store::stream_info> rewound;
-    for (const findings* found : streams)
-        rewound.push_back(found->info);
-    auto verdict = store::verdict::foreign;
-    if (place.entry > 0) verdict = co_await rewind_until(engine, position, rewound, deadline);
-    for (std::size_t i = 0; i < streams.size(); ++i) {
-        store::offset_t processed = rewound[i].bounds.head;
-        if (rewound[i].stream == current_stream) processed = place.sequence;
-        if (verdict != store::verdict::resolvable) processed = 0;
-        streams[i]->pattern_handled_through = std::max(processed, rewound[i].bounds.horizon);
+    while (!streams.empty()) {
+        const auto part = streams.first(std::min(streams.size(), searched_streams_max));
+        pending_heads heads;
+        for (findings* found : part)
+            heads.emplace(found->info.stream, &found->pattern_handled_through);
+        co_await rewind_to(engine, place, std::move(heads), deadline);
+        streams = streams.subspan(part.size());
     }
 }
 
 } // namespace
 
+std::optional<store::offset_t>
+held_streams::processed(const store::stream_info& stream, const journal_place& place) const {
+    const auto known = streams_.find(stream.stream);
+    if (known == streams_.end()) return std::nullopt;
+    const auto& [epoch, entry, sequence, processed] = known->second;
+    if (epoch != stream.bounds.epoch || journal_place{entry, sequence} != place)
+        return std::nullopt;
+    return processed;
+}
+
+void held_streams::update(const findings& found, const journal_place& place) {
+    const store::stream_info& stream = found.info;
+    forget(stream.stream);
+    const store::offset_t processed = found.pattern_handled_through;
+    if (processed < stream.bounds.head && streams_.size() < remembered_streams_max)
+        streams_[stream.stream] = {stream.bounds.epoch, place.entry, place.sequence, processed};
+}
+
 boost::asio::awaitable<void> find_pattern_consumers(
-    store::engine& engine, std::vector<findings*> streams, store::deadline_t deadline
+    store::engine& engine,
+    std::vector<findings*> streams,
+    store::deadline_t deadline,
+    held_streams* known
 ) {
-    std::erase_if(streams, [](const findings* found) { return !found->has_pattern_consumers; });
     if (streams.empty()) co_return;
+    if (!streams.front()->has_pattern_consumers) {
+        if (known != nullptr) known->clear();
+        co_return;
+    }
     std::ranges::sort(streams, {}, [](const findings* found) -> const std::string& {
         return found->info.stream;
     });
@@ -114,26 +155,37 @@ boost::asio::awaitable<void> find_pattern_consumers(
         names.push_back(found->info.stream);
     const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
 
-    std::map<journal_place, std::vector<findings*>> by_place;
+    std::map<journal_place, std::vector<findings*>> searches;
     for (std::size_t i = 0; i < streams.size(); ++i) {
+        findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
-        if (!consumer || consumer->place >= journal_place{slowest.journal.head}) continue;
-        streams[i]->pattern_consumer = consumer->saved;
-        by_place[consumer->place].push_back(streams[i]);
+        if (!consumer) continue;
+        const journal_place& place = consumer->place;
+        auto processed = known != nullptr ? known->processed(found.info, place) : std::nullopt;
+        if (place.entry == 0) processed = 0;
+        found.pattern_consumer = consumer->saved;
+        found.pattern_handled_through = processed.value_or(found.info.bounds.head);
+        if (!processed && place < journal_place{slowest.journal.head})
+            searches[place].push_back(&found);
     }
-    for (const auto& [place, group] : by_place) {
-        const journal_position position{slowest.journal.epoch, place};
-        co_await find_processed(engine, position, group, deadline);
+    for (const auto& [place, group] : searches)
+        co_await find_processed(engine, place, group, deadline);
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+        findings& found = *streams[i];
+        const auto& consumer = slowest.of_streams[i];
+        found.pattern_handled_through =
+            std::max(found.pattern_handled_through, found.info.bounds.horizon);
+        if (known != nullptr) known->update(found, consumer ? consumer->place : journal_place());
     }
 }
 
 boost::asio::awaitable<store::offset_t> head_at_entry(
     store::engine& engine, store::stream_info stream, std::int64_t entry, store::deadline_t deadline
 ) {
-    const journal_position position{.place = {entry}};
-    const std::span<store::stream_info> streams(&stream, 1);
+    const journal_place place{entry};
+    pending_heads heads{{stream.stream, &stream.bounds.head}};
     try {
-        co_await rewind_until(engine, position, streams, deadline);
+        co_await rewind_to(engine, place, std::move(heads), deadline);
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::busy) throw;
         co_return 0;
