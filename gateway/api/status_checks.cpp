@@ -190,13 +190,16 @@ std::vector<retention::hold> visible_holds(shared_services& shared, const access
 
 status_problem hold_problem(const retention::hold& hold) {
     const bool is_of_pattern = !hold.pattern.empty();
+    // An expired stream can be held after its events have been trimmed.
+    const std::string events =
+        hold.events == 0
+            ? ""
+            : count_with_noun(static_cast<std::uint64_t>(hold.events), "event") + " of ";
     status_problem found{
         .type = "retention-held",
         .description = "the consumer '" + hold.consumer +
                        (is_of_pattern ? "' of the pattern '" + hold.pattern : "") +
-                       "' holds back the deletion of " +
-                       count_with_noun(static_cast<std::uint64_t>(hold.events), "event") +
-                       " of the stream '" + hold.stream +
+                       "' holds back the deletion of " + events + "the stream '" + hold.stream +
                        (is_of_pattern ? "', and possibly of other streams" : "'"),
         .remedy = "let its worker catch up, or delete the consumer with `" +
                   retention::removal_command(hold) + '`',

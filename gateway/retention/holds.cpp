@@ -72,6 +72,8 @@ void hold_list::update(const findings& found, const decision& wanted, std::int64
         processed < earlier.mapped().due_through) {
         current.since = std::min(earlier.mapped().since, now);
         current.due_through = earlier.mapped().due_through;
+    } else if (earlier && holds_.size() + 1 >= tracked_holds_max) {
+        return; // Consumers that keep working must not fill the list and hide one that is stuck.
     }
     holds_.emplace(stream, std::move(current));
 }
