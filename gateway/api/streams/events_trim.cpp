@@ -36,20 +36,27 @@ store::trim_request read_trim(const exchange& request) {
     return wanted;
 }
 
-std::string
-consumers_json(const std::vector<store::consumer_offset>& consumers, const exchange& request) {
-    std::string list = "[";
-    for (const auto& each : consumers) {
-        if (!request.rights.may_use_consumer(request.names[0], each.consumer, auth::right::admin))
-            continue;
-        if (list.size() > 1) list += ',';
-        json_object(list).text("consumer", each.consumer).number("offset", each.offset).close();
-    }
-    return list + ']';
+boost::asio::awaitable<std::string>
+consumers_json(exchange& request, const store::trim_outcome& outcome) {
+    std::vector<retention::lagging_consumer> consumers;
+    for (const store::consumer_offset& each : outcome.consumers_behind)
+        consumers.push_back({each.consumer, each.offset});
+    const auto progress = co_await read_pattern_progress(request);
+    if (progress && progress->is_behind(outcome.info.bounds.horizon))
+        consumers.push_back(progress->slowest);
+    co_return lagging_consumers_json(consumers, request.names[0], request.rights);
 }
 
 boost::asio::awaitable<store::trim_outcome>
-trim_or_refuse(exchange& request, const store::trim_request& wanted) {
+trim_or_refuse(exchange& request, store::trim_request wanted) {
+    if (wanted.guard_consumers && !wanted.dry_run) {
+        const auto progress = co_await read_pattern_progress(request);
+        if (progress) {
+            require_processed(request, *progress, wanted.through);
+            wanted.through =
+                std::min(wanted.through, progress->head); // Later events are unchecked.
+        }
+    }
     try {
         co_return co_await request.shared.engine.trim(wanted, request.deadline());
     } catch (const store::error& fault) {
@@ -98,7 +105,8 @@ answer_t trim_events(exchange& request) {
         body.number("oldestAvailable", *oldest);
     body.number("head", outcome.info.bounds.head);
     if (wanted.dry_run) {
-        body.raw("consumers", consumers_json(outcome.consumers_behind, request));
+        const std::string consumers = co_await consumers_json(request, outcome);
+        body.raw("consumers", consumers);
         body.number("subscriptions", static_cast<std::int64_t>(subscriptions));
         const bool removes_kept = co_await removes_kept_events(request, wanted);
         if (removes_kept) body.boolean("removesKept", true);

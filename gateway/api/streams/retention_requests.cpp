@@ -4,6 +4,7 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/streams/lagging_consumer.hpp"
 #include "api/streams/rule_json.hpp"
 #include "api/streams/rule_requests.hpp"
 #include "auth/policy.hpp"
@@ -54,20 +55,6 @@ collect_rules(exchange& request, bool of_prefixes, const name_range& names, rule
 void append_stream_preview(
     std::string& out, const retention::stream_preview& preview, const access& rights
 ) {
-    std::string consumers = "[";
-    for (const retention::lagging_consumer& each : preview.lagging_consumers) {
-        const bool is_visible =
-            each.pattern.empty()
-                ? rights.may_use_consumer(preview.stream, each.consumer, auth::right::admin)
-                : rights.may_use_consumer(each.pattern, each.consumer, auth::right::admin) ||
-                      rights.may_monitor_consumer(each.pattern, each.consumer);
-        if (!is_visible) continue;
-        if (consumers.size() > 1) consumers += ',';
-        json_object entry(consumers);
-        entry.text("consumer", each.consumer).number("offset", each.offset);
-        if (!each.pattern.empty()) entry.text("match", each.pattern);
-        entry.close();
-    }
     json_object object(out);
     object.text("stream", preview.stream)
         .number("events", preview.deleted_events)
@@ -78,7 +65,9 @@ void append_stream_preview(
     if (preview.closes) object.boolean("closes", true);
     if (preview.expires) object.boolean("expires", true);
     if (preview.is_expiry_held) object.boolean("expiryHeld", true);
-    object.raw("consumers", consumers + ']').close();
+    object
+        .raw("consumers", lagging_consumers_json(preview.lagging_consumers, preview.stream, rights))
+        .close();
 }
 
 /// Rejects `after` without `dry-run`, so that a client that drops the flag on a later page does not

@@ -2,6 +2,7 @@
 
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
+#include "cli/client/retention_preview.hpp"
 #include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
@@ -29,16 +30,16 @@ constexpr std::string_view delete_help =
     "  --yes             delete the stream\n"
     "  --even-unhandled  delete it even if a consumer has not processed all events\n";
 
-/// Only a trim's dry run reports kept events. Returns false if the gateway refuses the dry run, so
-/// that the rest of the preview does not require the permission to trim.
-bool has_kept_events(
-    http_client::connection& gateway, const std::string& stream, std::int64_t head
-) {
+/// Only a trim's dry run reports kept events and the consumers of patterns. Returns an empty object
+/// if the gateway refuses it, so that the rest of the preview does not require the permission to
+/// trim.
+boost::json::object
+preview_trim(http_client::connection& gateway, const std::string& stream, std::int64_t head) {
     http_client::request trim;
     trim.method = "DELETE";
     trim.path = stream_path(stream, "/events?dry-run=true&through=") + std::to_string(head);
     const http_client::response answer = gateway.send(trim);
-    return answer.status == 200 && object_of(answer, gateway.where()).contains("removesKept");
+    return answer.status == 200 ? object_of(answer, gateway.where()) : boost::json::object();
 }
 
 void tell_what_would_go(http_client::connection& gateway, const std::string& stream) {
@@ -51,13 +52,14 @@ void tell_what_would_go(http_client::connection& gateway, const std::string& str
     const boost::json::object list = ask(gateway, about);
 
     std::cout << stream << " would be deleted, with " << counted(events, "event") << "\n";
-    if (events < head && has_kept_events(gateway, stream, head))
+    const boost::json::object trim = preview_trim(gateway, stream, head);
+    if (trim.contains("removesKept"))
         std::cout << "events that compaction has kept would also be deleted\n";
     for (const boost::json::value& each : list.at("consumers").as_array())
-        if (each.at("lag").as_int64() > 0)
-            std::cout << "consumer " << std::string_view{each.at("consumer").as_string()}
-                      << " has only processed events up to " << each.at("offset").as_int64()
-                      << "\n";
+        if (each.at("lag").as_int64() > 0) std::cout << lag_line(each.as_object());
+    if (const auto* const lagging = trim.if_contains("consumers"))
+        for (const boost::json::value& each : lagging->as_array())
+            if (each.as_object().contains("match")) std::cout << lag_line(each.as_object());
     std::cout << "nothing was deleted; add --yes to delete the stream\n";
 }
 

@@ -154,6 +154,14 @@ std::string preview_text(const retention_preview& preview) {
 
 } // namespace
 
+std::string lag_line(const boost::json::object& consumer) {
+    const std::string pattern = pattern_in(consumer);
+    return "consumer " + std::string(consumer.at("consumer").as_string()) +
+           (pattern.empty() ? "" : " of the pattern " + pattern) +
+           " has only processed events up to " + std::to_string(consumer.at("offset").as_int64()) +
+           "\n";
+}
+
 void print_retention_preview(
     http_client::connection& gateway, const http_client::request& change, bool is_json
 ) {

@@ -3,6 +3,7 @@
 #include "api/http/parameters.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
+#include "cli/client/retention_preview.hpp"
 #include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
@@ -86,9 +87,7 @@ void print_trim(const boost::json::object& answer, bool is_done, bool keeps_late
         std::cout << "events that compaction has kept would also be deleted; add --keep-latest to "
                      "keep them\n";
     for (const boost::json::value& each : answer.at("consumers").as_array())
-        std::cout << "consumer " << std::string_view{each.as_object().at("consumer").as_string()}
-                  << " has only processed events up to " << each.as_object().at("offset").as_int64()
-                  << "\n";
+        std::cout << lag_line(each.as_object());
     if (removed > 0 || removes_kept)
         std::cout << "nothing was deleted; add --yes to delete the events\n";
 }
