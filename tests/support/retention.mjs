@@ -24,8 +24,21 @@ export async function deleteStream(gateway, stream) {
 }
 
 export async function saveOffset(gateway, stream, consumer, offset) {
-  const answer = await call(gateway, "PUT", at(stream, `/consumers/${consumer}`), { body: JSON.stringify({ offset }) });
+  const answer = await call(gateway, "PUT", at(stream, `/consumers/${encodeURIComponent(consumer)}`), { body: JSON.stringify({ offset }) });
   assert.equal(answer.status, 200, answer.text);
+}
+
+export async function savePosition(gateway, match, consumer, position) {
+  const path = `/consumers/${encodeURIComponent(consumer)}?match=${encodeURIComponent(match)}`;
+  const answer = await call(gateway, "PUT", path, { body: JSON.stringify({ position }) });
+  assert.equal(answer.status, 200, answer.text);
+}
+
+/** Lets the consumer of a pattern process its next events, and returns its new position. */
+export async function consumePattern(gateway, match, consumer, limit) {
+  const { next } = (await call(gateway, "GET", `/events?${new URLSearchParams({ match, consumer, limit })}`)).json;
+  await savePosition(gateway, match, consumer, next);
+  return next;
 }
 
 /** Runs the statement that is for the gateway's engine. */

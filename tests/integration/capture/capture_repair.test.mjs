@@ -8,12 +8,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { captureTools, rebuild } from "../../support/capture.mjs";
+import { captureTools, rebuild, tableFrom } from "../../support/capture.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
-import { at, call, publish, streamInfo } from "../../support/http.mjs";
+import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { generator, seed } from "../../support/random.mjs";
-import { deleteStream, setRule } from "../../support/retention.mjs";
+import { deleteStream, setRule, trimmedTo } from "../../support/retention.mjs";
 import { until, workloadSeconds } from "../../support/wait.mjs";
 
 const columns = "id integer PRIMARY KEY, n integer, hidden text";
@@ -150,21 +150,21 @@ describe("a gateway", { concurrency: true }, () => {
     await assertEqualTables("emptied");
   });
 
-  test("restores trimmed rows only under a rule that keeps them", async () => {
+  test("restores trimmed rows, even under a rule without keepLatest", async () => {
     await migrate("trimmed", "*", "SELECT 1");
     await setRule(gateway, "trimmed", { count: 0 });
-    await declined("trimmed", "keepLatest");
-    await setRule(gateway, "trimmed", { count: 0, keepLatest: true });
+    assert.equal((await call(gateway, "DELETE", at("trimmed", "/events?through=3"))).status, 200);
     await repaired("trimmed");
+    await trimmedTo(gateway, "trimmed", 0);
     assert.equal((await call(gateway, "GET", at("trimmed", "/events?from=latest"))).json.events.length, 3);
   });
 
-  test("does not undo the deletion of a stream", async () => {
+  test("restores the rows of a deleted stream", async () => {
     await migrate("deleted", "*", "SELECT 1");
     await deleteStream(gateway, "deleted");
     await sql("UPDATE deleted SET n = 0 WHERE id = 1");
-    await declined("deleted", "was deleted");
-    assert.equal((await streamInfo(gateway, "deleted")).count, 1);
+    await repaired("deleted");
+    assert.deepEqual(tableFrom(await readAll(gateway, "deleted")), await sqlTable("deleted"));
   });
 
   test(`repairs nothing with --capture-repair off, and others survive a kill and concurrent writes (seed ${seed})`, async (t) => {

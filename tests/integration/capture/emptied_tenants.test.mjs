@@ -16,6 +16,7 @@ import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { startMirror } from "../../support/mirrors.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { afterRound, saveOffset, setRule } from "../../support/retention.mjs";
+import { listedProblem } from "../../support/status.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
 import { openReader, readResponse } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
@@ -120,14 +121,18 @@ describe("a tenant's stream", { concurrency: true }, () => {
       assert.equal(saved.status, 200, saved.text);
     },
   }))
-    test(`keeps its history until a ${table.replace("_", " ")} has processed it`, async () => {
+    test(`keeps its history for a ${table.replace("_", " ")}, which the status names`, async () => {
       const { sql, afterDelay } = await notes(gateway, table);
       await save(table);
+      // No rule asks for this compaction, so it waits even if the rule does not.
+      await setRule(gateway, `${table}.*`, { age: 86400, guardConsumers: false });
 
       await sql(`UPDATE ${table} SET body = 'unprocessed'; DELETE FROM ${table}`);
       await afterDelay();
       const { items } = await readResponse(gateway, "page", { stream: `${table}.a`, after: 1 });
       assert.equal(items[0].event?.payload.body, "unprocessed");
+      const hold = await listedProblem(gateway, "retention-held", new RegExp(`2 events of the stream '${table}.a'`));
+      assert.equal(hold.consumer, "worker");
 
       await save(table);
       await hides(gateway, `${table}.a`, "unprocessed");

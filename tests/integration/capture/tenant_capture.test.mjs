@@ -206,13 +206,12 @@ describe("the repair of a template", { concurrency: true }, () => {
       assert.equal(await history("restored.a"), "1");
     });
 
-  test("restores a tenant's trimmed rows once no rule would trim them again", async () => {
+  test("restores a tenant's trimmed rows, even under a rule without keepLatest", async () => {
     await captured("trimmed", "*");
     assert.equal((await call(gateway, "DELETE", at("trimmed.b", "/events?through=1&keep-latest=true"))).status, 200);
     assert.equal(await problems("trimmed.{tenant}"), "");
-    await setRule(gateway, "trimmed.a", { count: 0 });
-    await logged(/'trimmed.{tenant}' is not repaired automatically: .*keepLatest/);
-    await setRule(gateway, "trimmed.a", { count: 9, keepLatest: true });
+    await setRule(gateway, "trimmed.a", { count: 9 });
+    assert.equal((await call(gateway, "DELETE", at("trimmed.a", "/events?through=1"))).status, 200);
     await repaired("trimmed.{tenant}", "trimmed.a");
     assert.equal(await history("trimmed.a"), "1");
   });

@@ -28,7 +28,7 @@ describe("a retention rule", { concurrency: 4 }, () => {
     await saveOffset(gateway, "idle", "worker", 1);
     await compact(gateway, "idle");
     assert.deepEqual(await latestOf(gateway, "idle"), [2, 3]);
-    await retention("idle", "--count", "0", "--keep-latest", "--tombstone-age", "3s", "--guard-consumers");
+    await retention("idle", "--count", "0", "--keep-latest", "--tombstone-age", "3s");
     await until(async () => `${await latestOf(gateway, "idle")}` === "2", "the purge");
   });
 
@@ -88,21 +88,6 @@ describe("a retention rule", { concurrency: 4 }, () => {
     assert.ok(!(await warns("shop.prices", "--count", "100", "--keep-latest")));
     assert.ok(!(await warns("shop.*", "--count", "100")));
     assert.ok(await warns("shop.prices", "--remove", "--dry-run"));
-  });
-
-  test("with a guard causes a warning only if a pattern's consumer reads its streams", async () => {
-    await publish(gateway, "job.1.done", 1);
-    const { next } = (await call(gateway, "GET", "/events?match=*&after=0&limit=1")).json;
-    for (const match of ["job.*.done", "ticket.eu"])
-      await call(gateway, "PUT", `/consumers/mailer?match=${match}`, { body: JSON.stringify({ position: next }) });
-    const unguarded = async (...words) => /warning: .*the pattern (\S+) has a consumer/.exec((await retention(...words, "--count", "9")).stderr)?.[1];
-
-    assert.equal(await unguarded("job.*", "--guard-consumers", "--dry-run"), "job.*.done");
-    for (const streams of ["jo*", "job.7.*", "job.7.done"]) assert.equal(await unguarded(streams, "--guard-consumers"), "job.*.done");
-    assert.equal(await unguarded("ticket.*", "--guard-consumers"), "ticket.eu");
-    for (const streams of ["job.7.failed", "jobs.*", "ticket.eu.*"]) assert.equal(await unguarded(streams, "--guard-consumers"), undefined);
-    assert.equal(await unguarded("job.*"), undefined);
-    assert.equal((await call(gateway, "GET", at("job.7.done", "/retention"))).json.warnings, undefined);
   });
 
   test("can be sent back with its warnings, and rejects invalid options", async () => {

@@ -11,7 +11,8 @@ import { fill } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
 import { asGateway } from "../../support/postgres_schema.mjs";
-import { saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
+import { consumePattern, saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
+import { listedProblem } from "../../support/status.mjs";
 import { needsCommand } from "../../support/tools.mjs";
 import { until, within } from "../../support/wait.mjs";
 
@@ -45,6 +46,21 @@ describe("retention on Postgres", { concurrency: true }, () => {
     const transactions = await db.run("SELECT xmin::text FROM streamld.stream_head UNION SELECT xmin::text FROM streamld.deleted_stream");
     assert.ok(transactions.length < 150, `${transactions.length} transactions for 1,500 streams`);
     assert.equal(await db.value("SELECT count(*)::int FROM streamld.meta WHERE key LIKE 'retention_leader:%'"), 1);
+  });
+
+  test("a restricted role waits for the consumer of a pattern, and each gateway names it", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false });
+    const schema = (await runToEnd(["sql", "--engine", "postgres", "--roles"])).stdout;
+    await psqlOk(server.url(), `${schema}\nCREATE ROLE app LOGIN IN ROLE streamld_gateway;`);
+    const store = server.url("postgres", "app");
+    const [leader, idle] = [await startGateway(t, { store }), await startGateway(t, { store, args: ["--apply-retention", "off"] })];
+    await fill(leader, "s.a", 3);
+    await consumePattern(leader, "s.*", "worker", 1);
+
+    await setRule(leader, "s.*", { count: 0 });
+
+    for (const gateway of [leader, idle]) await listedProblem(gateway, "retention-held", /'worker' of the pattern 's\.\*'/);
+    await trimmedTo(leader, "s.a", 2);
   });
 
   test("locked streams and a failing trigger do not hold back the rest of a batch", async (t) => {

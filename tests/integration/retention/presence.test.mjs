@@ -12,7 +12,7 @@ import { usesPostgres } from "../../support/postgres.mjs";
 import { bySql, expired, setRule } from "../../support/retention.mjs";
 import { openSqlPublisher } from "../../support/sql_publisher.mjs";
 import { withSse } from "../../support/sse.mjs";
-import { exportOf, move, table } from "../../support/transfer.mjs";
+import { command, exportOf, table } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 import { WsClient, withWs } from "../../support/websocket.mjs";
 
@@ -158,7 +158,7 @@ describe("presence", { concurrency: true }, () => {
     await publish(source, "room", 2, { query: "?key=replaced" });
     await source.stop();
 
-    await move(source, target);
+    await command(["import", target.store, "--keep-epochs"], await exportOf(source.store));
 
     assert.deepEqual(await tombstones(target, "room"), ["connected"]);
     assert.equal(await exportOf(target.store), await exportOf(source.store));

@@ -70,8 +70,8 @@ describe("a preview of a retention rule", { concurrency: 2 }, () => {
     await saveOffset(gateway, "s", 4);
     const consumers = [{ consumer: "worker", offset: 4 }];
 
-    const guarded = await previewAndApply(gateway, "s", "--count", "1", "--guard-consumers");
-    const unguarded = await previewAndApply(gateway, "s", "--count", "1");
+    const guarded = await previewAndApply(gateway, "s", "--count", "1");
+    const unguarded = await previewAndApply(gateway, "s", "--count", "1", "--even-unhandled");
 
     assert.deepEqual(guarded.streams, [{ stream: "s", events: 4, kept: 6, held: 5, consumers }]);
     assert.deepEqual(unguarded.streams, [{ stream: "s", events: 5, kept: 1, held: 0, consumers }]);
@@ -100,9 +100,12 @@ describe("a preview of a retention rule", { concurrency: 2 }, () => {
       for (const stream of ["done", "lagging"]) await fill(gateway, stream, 3);
       await saveOffset(gateway, "done", 3);
       await saveOffset(gateway, "lagging", 2);
-      await until(async () => (await retention(gateway, "*", limit, "--dry-run")).at(-1).total.expires === 3, "the streams are idle");
+      await until(
+        async () => (await retention(gateway, "*", limit, "--even-unhandled", "--dry-run")).at(-1).total.expires === 3,
+        "the streams are idle",
+      );
 
-      const { total } = await previewAndApply(gateway, "*", limit, "--guard-consumers");
+      const { total } = await previewAndApply(gateway, "*", limit);
 
       assert.deepEqual(total, { events: 3, held: 3, expires: 2, expiryHeld: 1, examined: 3, exempt: 0 });
       assert.deepEqual(await counts(gateway), { lagging: 3 });

@@ -131,7 +131,7 @@ describe("rules of retention", { concurrency: 2 }, () => {
   });
 
   test("check prints them as they can be read again, and names each fault", async () => {
-    const rules = ["a%20b%2A*?count=1&age=7d&bytes=2GiB&expire-after=90s&expire-at=2099-01-31T12:00:00Z&guard-consumers", "x:y/z?keep-all"];
+    const rules = ["a%20b%2A*?count=1&age=7d&bytes=2GiB&expire-after=90s&expire-at=2099-01-31T12:00:00Z&even-unhandled", "x:y/z?keep-all"];
     const { stdout } = await run("env", [`STREAMLD_RETENTION=${rules.join(",")}`, program, "check"]);
     assert.deepEqual(stdout.match(/(?<=^retention = ).*/gm), rules);
 
@@ -142,6 +142,7 @@ describe("rules of retention", { concurrency: 2 }, () => {
       "c*d?count=1": /only end a prefix/,
       "e?expire-at=15m": /must be a time/,
       "f?size=1": /'size=1' is not a limit/,
+      "h?count=1&guard-consumers&even-unhandled": /cannot be combined/,
       "g?count=2": /two rules for g/,
     };
     const refused = await runToEnd(["check", ...["g?count=1", ...Object.keys(faulty)].flatMap((rule) => ["--retention", rule])]);
@@ -153,10 +154,10 @@ describe("rules of retention", { concurrency: 2 }, () => {
     const gateway = await startGateway(t);
     const command = (...words) => runToEnd(["retention", ...words, "--url", gateway.base]);
 
-    await command("job.*", "--age", "2h", "--bytes", "1MB", "--guard-consumers");
+    await command("job.*", "--age", "2h", "--bytes", "1MB", "--even-unhandled");
     await command("job.1", "--keep-all");
 
-    assert.match((await command()).stdout, /\njob\.\* +age=2h bytes=1MB guard-consumers +store +0 +0\njob\.1 +keep-all /);
+    assert.match((await command()).stdout, /\njob\.\* +age=2h bytes=1MB even-unhandled +store +0 +0\njob\.1 +keep-all /);
     const { prefix, age, bytes } = JSON.parse((await command("job.1", "--remove", "--json")).stdout);
     assert.deepEqual([prefix, age, bytes], ["job.", 7200, 1e6]);
     assert.match((await command("list")).stderr, /'list' was taken as a stream name/);
@@ -165,12 +166,14 @@ describe("rules of retention", { concurrency: 2 }, () => {
       ["--count", "1"],
       ["s", "--age", "1"],
       ["s", "--count", "1", "--remove"],
+      ["s", "--even-unhandled"],
       ["s", "--guard-consumers"],
+      ["s", "--count", "1", "--guard-consumers", "--even-unhandled"],
     ])
       assert.equal((await command(...words)).code, 2, words.join(" "));
   });
 
-  test("the command names the limits and guards that a new rule does not keep", async (t) => {
+  test("the command names the limits and options that a new rule does not keep", async (t) => {
     const gateway = await startGateway(t, { args: ["--retention", "*?age=30d"] });
     const dropped = async (...words) => {
       const { code, stderr } = await runToEnd(["retention", ...words, "--url", gateway.base]);
@@ -178,12 +181,12 @@ describe("rules of retention", { concurrency: 2 }, () => {
       return stderr.replace("streamld: warning: the new rule does not keep these settings of the rule for ", "").trim();
     };
 
-    assert.equal(await dropped("job.*", "--age", "2h", "--bytes", "1MB", "--guard-consumers"), "");
-    assert.equal(await dropped("job.*", "--age", "1h", "--dry-run"), "job.*: bytes=1MB guard-consumers");
-    assert.equal(await dropped("job.1", "--count", "5", "--keep-latest"), "job.*: age=2h bytes=1MB guard-consumers");
+    assert.equal(await dropped("job.*", "--age", "2h", "--bytes", "1MB", "--even-unhandled"), "");
+    assert.equal(await dropped("job.*", "--age", "1h", "--dry-run"), "job.*: bytes=1MB even-unhandled");
+    assert.equal(await dropped("job.1", "--count", "5", "--keep-latest"), "job.*: age=2h bytes=1MB even-unhandled");
     assert.equal(await dropped("job.1", "--count", "9", "--json"), "job.1: keep-latest");
-    assert.equal(await dropped("job.1*", "--age", "1h", "--bytes", "2MB"), "job.*: guard-consumers");
-    assert.equal(await dropped("job.*", "--keep-all"), "job.*: age=2h bytes=1MB guard-consumers");
+    assert.equal(await dropped("job.1*", "--age", "1h", "--bytes", "2MB"), "job.*: even-unhandled");
+    assert.equal(await dropped("job.*", "--keep-all"), "job.*: age=2h bytes=1MB");
     assert.equal(await dropped("job.*", "--count", "1"), "");
     assert.equal(await dropped("other", "--count", "1"), "*: age=30d");
   });
@@ -193,12 +196,12 @@ describe("rules of retention", { concurrency: 2 }, () => {
     const gateway = await startGateway(t, { args: ["--tokens", tokens] });
     const script = `"$0" retention job.1 "$@" --url ${gateway.base} --token-file <(cat ${tokens})`;
     const command = (...words) => run("bash", ["-c", script, program, ...words]);
-    await command("--count", "5", "--guard-consumers");
+    await command("--count", "5", "--even-unhandled");
 
     const { code, stderr } = await command("--age", "1h");
 
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /the rule for job\.1: count=5 guard-consumers\n/);
+    assert.match(stderr, /the rule for job\.1: count=5 even-unhandled\n/);
   });
 
   test("a command that looks into a store applies none; the next gateway does", async (t) => {
