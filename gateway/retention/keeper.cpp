@@ -146,7 +146,7 @@ boost::asio::awaitable<void> keeper::find_due_streams() {
         survey_.clear();
         tenants_.clear();
         own_holds_.clear();
-        held_by_patterns_.clear();
+        pattern_searches_.clear();
     }
     lookout_.schedule_changes(is_leader);
     for (const auto& prefix : tenants_.notice_templates(now_))
@@ -205,12 +205,12 @@ keeper::plan_batch(std::vector<std::string> names) {
             continue;
         }
         own_holds_.forget(name);
-        held_by_patterns_.forget(name);
+        pattern_searches_.forget(name);
     }
     if (lookout_.is_leader()) {
         co_await tenants_.examine(streams, now_);
         co_await find_pattern_consumers(
-            engine_, guarded_removals(streams, now_), call_deadline(), &held_by_patterns_
+            engine_, guarded_removals(streams, now_), call_deadline(), &pattern_searches_
         );
     }
     std::vector<planned_action> batch;

@@ -74,7 +74,7 @@ private:
     // No notification reports the end of these two conditions, so the streams are polled in turn.
     agenda guarded_; // Consumers hold back a deletion.
     agenda retries_; // A write did not succeed.
-    held_streams held_by_patterns_;
+    search_cache pattern_searches_;
     hold_list own_holds_;
     std::vector<hold> reported_holds_;
     clock::time_point next_leader_report_;

@@ -119,7 +119,7 @@ boost::asio::awaitable<void> find_processed(
 } // namespace
 
 std::optional<store::offset_t>
-held_streams::processed(const store::stream_info& stream, const journal_place& place) const {
+search_cache::processed(const store::stream_info& stream, const journal_place& place) const {
     const auto known = streams_.find(stream.stream);
     if (known == streams_.end()) return std::nullopt;
     const auto& [epoch, entry, sequence, processed] = known->second;
@@ -128,7 +128,7 @@ held_streams::processed(const store::stream_info& stream, const journal_place& p
     return processed;
 }
 
-void held_streams::update(const findings& found, const journal_place& place) {
+void search_cache::update(const findings& found, const journal_place& place) {
     const store::stream_info& stream = found.info;
     forget(stream.stream);
     const store::offset_t processed = found.pattern_handled_through;
@@ -140,7 +140,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
     store::engine& engine,
     std::vector<findings*> streams,
     store::deadline_t deadline,
-    held_streams* known
+    search_cache* known
 ) {
     if (streams.empty()) co_return;
     if (!streams.front()->has_pattern_consumers) {

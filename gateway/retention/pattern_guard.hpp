@@ -15,7 +15,7 @@ namespace streamld::retention {
 
 /// Remembers where consumers have stopped in a limited number of streams, so that the journal is
 /// not searched again each time that the keeper checks a held stream.
-class held_streams {
+class search_cache {
 public:
     [[nodiscard]] std::optional<store::offset_t>
     processed(const store::stream_info& stream, const journal_place& place) const;
@@ -44,7 +44,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
     store::engine& engine,
     std::vector<findings*> streams,
     store::deadline_t deadline,
-    held_streams* known = nullptr
+    search_cache* known = nullptr
 );
 
 /// Returns the head that the stream had at an entry of the present journal, or 0 if the search does
