@@ -11,10 +11,15 @@ namespace {
 /// A gateway does not undo what somebody has done on purpose, or what would happen again.
 std::string find_deliberate_cause(const capture_facts& facts) {
     if (facts.record.has_disabled_triggers) return "the triggers are disabled";
-    for (const capture_problem& problem : facts.status.problems)
+    for (const capture_problem& problem : facts.status.problems) {
         if (problem.code == "queue-inaccessible" ||
             (problem.code == "stream-closed" && problem.makes_stale()))
             return problem.description();
+        // Deleting a single stream also deletes its rule.
+        if ((problem.code == "rows-trimmed" || problem.code == "stream-deleted") &&
+            !facts.target.has_rule)
+            return problem.description() + ", and the capture has no retention rule";
+    }
     return {};
 }
 

@@ -20,7 +20,7 @@ query note_valid_journals() {
 }
 
 query renew_positions() {
-    return query(query_file("renew_positions", ":is_after"));
+    return query(query_file("renew_positions"));
 }
 
 } // namespace

@@ -10,12 +10,11 @@ WITH journal AS (
 \if :is_before
 SELECT set_config('streamld.valid_journals', concat(epoch, ' ', (SELECT max(head) FROM streamld.journal_head),
     (SELECT substr(value, 17) FROM streamld.meta WHERE key = 'journal_origins' AND starts_with(value, epoch))), true)
+FROM journal
 \else
 UPDATE streamld.pattern_consumer
 SET position = epoch || substr(position, 17)
-\endif
 FROM journal
-\if :is_after
 WHERE NOT starts_with(position, epoch) AND EXISTS (
     SELECT
     FROM regexp_matches(current_setting('streamld.valid_journals'), '([0-9a-f]{16}) ([0-9]+)', 'g') AS origin

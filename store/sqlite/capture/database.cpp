@@ -7,6 +7,7 @@
 #include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/schema/prepare_database.hpp"
 #include "store/sqlite/schema/schema.hpp"
+#include "store/sqlite/schema/schema_stamp.hpp"
 
 #include <sqlite3.h>
 

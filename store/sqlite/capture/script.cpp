@@ -3,6 +3,7 @@
 #include "store/common/embedded_sql.hpp"
 #include "store/sqlite/capture/conflicts.hpp"
 #include "store/sqlite/capture/row.hpp"
+#include "store/sqlite/schema/schema_stamp.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -216,18 +217,11 @@ std::string capture_script::fill(std::string_view text) const {
     return fill_template(text, values_);
 }
 
-std::string keeping_removal_proofs(const std::string& statements) {
-    return fill_template(
-        "{expire_proofs}\n{statements}\n{renew_proofs}", {{"statements", statements}}
-    );
-}
-
 bool has_removal_proof(connection& db, const std::string& stream) {
-    static const std::string sql = fill_template(
-        "SELECT 1 FROM streamld_meta WHERE key = 'capture_removed:' || ?1 AND value = "
-        "{schema_stamp}",
-        {}
-    );
+    static const std::string sql =
+        std::string("SELECT 1 FROM streamld_meta WHERE key = 'capture_removed:' || ?1 AND value = "
+        ) +
+        schema_stamp_sql;
     return db.integer(sql.c_str(), stream).has_value();
 }
 

@@ -30,10 +30,6 @@ private:
     std::map<std::string_view, std::string> values_;
 };
 
-/// Wraps statements that change the schema, but none of the application's tables. They must run in
-/// one transaction; see removal_proof.template.sql.
-[[nodiscard]] std::string keeping_removal_proofs(const std::string& statements);
-
 /// Whether the capture was removed, and no table has been rebuilt or altered since.
 [[nodiscard]] bool has_removal_proof(connection& db, const std::string& stream);
 

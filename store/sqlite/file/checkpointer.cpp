@@ -121,6 +121,8 @@ void checkpointer::look_after_log(bool is_idle) {
     log_limits limits;
     limits.small = small_log_pages * page_bytes_;
     limits.kept = static_cast<std::uint64_t>(settings_.wal_bytes_kept);
+    // Erasing trimmed events fills the log, which must then give its space back on a full disk.
+    if (space_.is_missing()) limits.kept = std::min(limits.kept, limits.small);
     limits.longest = wal_bytes_max_;
     log_state log;
     log.size = file_size(log_path_);

@@ -4,6 +4,7 @@
 #include "store/common/secret.hpp"
 #include "store/sqlite/file/file_rights.hpp"
 #include "store/sqlite/file/statistics.hpp"
+#include "store/sqlite/schema/schema_stamp.hpp"
 
 #include <sqlite3.h>
 
@@ -81,16 +82,17 @@ void drop_unusable_tables(connection& db, const std::string& path, reference_sch
     }
 }
 
-/// Returns the SQL that recreates the user's own triggers on the view.
-std::string drop_outdated_view(connection& db, const reference_schema& reference) {
+/// Recreates the view with its triggers, including the user's own.
+void replace_outdated_view(connection& db, const reference_schema& reference) {
     const std::string view = outdated_view(db);
-    if (view.empty()) return {};
-    std::string users_triggers;
+    if (view.empty()) return;
+    std::string sql = "DROP VIEW " + view + ';';
+    for (const schema_object& object : reference.objects)
+        if (object.table == view) sql += object.sql + ';';
     for (const schema_object& object : schema_objects(db))
         if (object.table == view && find_object(reference.objects, object.name) == nullptr)
-            users_triggers += object.sql + "\n;";
-    db.execute(("DROP VIEW " + view).c_str());
-    return users_triggers;
+            sql += object.sql + "\n;";
+    db.execute(keeping_removal_proofs(sql).c_str());
 }
 
 /// Otherwise a new store would look like a restore of the one that had its path before.
@@ -176,9 +178,8 @@ std::string prepare_schema(connection& db, const std::string& path) {
         if (db.integer_of("SELECT count(*) FROM sqlite_schema") == 0) db.execute(mark_file);
         if (schema_objects(db).empty()) remove_earlier_marker(db);
         drop_unusable_tables(db, path, reference);
-        const std::string users_triggers = drop_outdated_view(db, reference);
         create_missing_objects(db, reference);
-        db.execute(users_triggers.c_str());
+        replace_outdated_view(db, reference);
         db.execute("COMMIT");
         return {};
     } catch (const storage_fault&) {

@@ -8,9 +8,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { captureTools, rebuild, tableFrom } from "../../support/capture.mjs";
+import { captureTools, rebuild } from "../../support/capture.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
-import { at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
+import { at, call, publish, streamInfo } from "../../support/http.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { generator, seed } from "../../support/random.mjs";
 import { deleteStream, setRule, trimmedTo } from "../../support/retention.mjs";
@@ -159,12 +159,12 @@ describe("a gateway", { concurrency: true }, () => {
     assert.equal((await call(gateway, "GET", at("trimmed", "/events?from=latest"))).json.events.length, 3);
   });
 
-  test("restores the rows of a deleted stream", async () => {
+  test("does not undo the deletion of a stream", async () => {
     await migrate("deleted", "*", "SELECT 1");
     await deleteStream(gateway, "deleted");
     await sql("UPDATE deleted SET n = 0 WHERE id = 1");
-    await repaired("deleted");
-    assert.deepEqual(tableFrom(await readAll(gateway, "deleted")), await sqlTable("deleted"));
+    await declined("deleted", "was deleted");
+    assert.equal((await streamInfo(gateway, "deleted")).count, 1);
   });
 
   test(`repairs nothing with --capture-repair off, and others survive a kill and concurrent writes (seed ${seed})`, async (t) => {

@@ -29,6 +29,7 @@ capture_facts healthy_capture() {
         .name = "t", .columns = {"id", "name", "tenant", "private", "secret"}, .key = {"id"}};
     facts.plan.stream = "t.{tenant}";
     facts.plan.tenant_column = "tenant";
+    facts.target.has_rule = true;
     facts.has_published_rows = true;
     facts.swaps.emplace();
     return facts;
@@ -102,6 +103,10 @@ void all_columns(capture_facts& facts) {
     facts.record.selection = "*";
 }
 
+void without_rule(capture_facts& facts) {
+    facts.target.has_rule = false;
+}
+
 void disabled(capture_facts& facts) {
     facts.record.has_disabled_triggers = true;
 }
@@ -118,6 +123,9 @@ std::vector<decision_case> traced_cases() {
         {"missed changes", {with_problem("changes-missed")}, "repair id name"},
         {"a direct publish", {with_problem("direct-publish")}, "repair id name"},
         {"a deleted tenant", {with_problem("stream-deleted")}, "repair id name"},
+        {"a deleted stream without a rule",
+         {with_problem("stream-deleted"), without_rule},
+         "no retention rule"},
         {"trimmed rows", {with_problem("rows-trimmed")}, "repair id name"},
         {"disabled triggers", {with_problem("triggers-missing"), disabled}, "disabled"},
         {"disabled triggers, for the command", {disabled, by_operator}, "repair id name"},
