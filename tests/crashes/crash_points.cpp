@@ -5,6 +5,10 @@
 //   CRASH_STORE  the database; while a file of its name and `.read-only` exists, changes fail
 //   CRASH_PORT   where the gateway listens, which tells a client's socket from that of Postgres
 //   CRASH_AT     such as `within write log 12`; also `before` and `after`
+//
+// The gateway writes its restore marker as a `draft`, and then renames it. The offset of a rename
+// is the file's inode number. A hard link STORE.inode-NUMBER keeps that file, so that a simulated
+// power failure can bring it back with its birth time.
 
 #include <arpa/inet.h>
 #include <array>
@@ -12,6 +16,7 @@
 #include <cerrno>
 #include <climits>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <fcntl.h>
 #include <mutex>
@@ -50,6 +55,9 @@ crash_plan& plan() {
     return *only;
 }
 
+/// Only the draft is written with write(), which signal handlers also call.
+thread_local int draft_descriptor = -1;
+
 struct system_call {
     std::string name;
     std::string target; // Empty: none of our business.
@@ -64,6 +72,8 @@ std::string target_of_path(const std::string& path) {
     if (path == store + "-wal") return "log";
     if (path == store + "-shm") return "index";
     if (path == store + "-journal") return "journal";
+    if (path == store + "-seen") return "marker";
+    if (path.starts_with(store + "-seen.partial-")) return "draft";
     return path == store.substr(0, store.rfind('/')) ? "folder" : "";
 }
 
@@ -138,6 +148,26 @@ int mknod(const char* path, mode_t mode, dev_t device) noexcept {
     return intercept_whole(call, SYS_mknodat, AT_FDCWD, path, mode, device);
 }
 
+int mkostemp(char* pattern, int flags) {
+    const auto create = [&](std::size_t) { return ::mkostemps(pattern, 0, flags); };
+    draft_descriptor = static_cast<int>(intercept({"create", target_of_path(pattern)}, create));
+    return draft_descriptor;
+}
+
+int rename(const char* from, const char* to) noexcept {
+    system_call call{"rename", target_of_path(from) == "draft" ? target_of_path(to) : ""};
+    if (!call.target.empty()) {
+        struct stat draft {};
+
+        if (::stat(from, &draft) != 0) return -1;
+        call.offset = static_cast<off_t>(draft.st_ino);
+        const auto kept = plan().store + ".inode-" + std::to_string(call.offset);
+        if (::link(from, kept.c_str()) != 0) std::abort();
+        draft_descriptor = -1;
+    }
+    return intercept_whole(call, SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
 int unlink(const char* path) noexcept {
     return intercept_whole({"remove", target_of_path(path)}, SYS_unlinkat, AT_FDCWD, path, 0);
 }
@@ -158,6 +188,13 @@ ssize_t pwrite64(int file, const void* bytes, size_t size, off64_t offset) {
     return intercept({"write", target_of_file(file), offset, size, bytes}, [&](std::size_t part) {
         return ::syscall(SYS_pwrite64, file, bytes, part, offset);
     });
+}
+
+ssize_t write(int file, const void* bytes, size_t size) {
+    const auto perform = [&](std::size_t part) { return ::syscall(SYS_write, file, bytes, part); };
+    if (file != draft_descriptor) return perform(size);
+    const off_t offset = ::lseek(file, 0, SEEK_CUR);
+    return intercept({"write", target_of_file(file), offset, size, bytes}, perform);
 }
 
 ssize_t send(int socket, const void* bytes, size_t size, int flags) {

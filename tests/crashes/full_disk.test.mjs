@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, rmSync } from "node:fs";
+import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { Gateway, program } from "../support/gateway.mjs";
 import { at, call } from "../support/http.mjs";
@@ -14,8 +14,10 @@ import { run } from "../support/process.mjs";
 import { generator, seed } from "../support/random.mjs";
 import { needsRight } from "../support/tools.mjs";
 import { until, within } from "../support/wait.mjs";
+import { Author } from "./support/author.mjs";
 import { Load } from "./support/load.mjs";
 import { withMachine } from "./support/machine.mjs";
+import { publish } from "./support/steps.mjs";
 
 const disk_bytes = 16 << 20;
 
@@ -30,6 +32,8 @@ async function mountSmallDisk(t, machine) {
   return {
     fill: () => assert.throws(() => appendFileSync(ballast, Buffer.alloc(disk_bytes + 1)), { code: "ENOSPC" }),
     makeRoom: () => rmSync(ballast),
+    /** This frees no space, and makes the gateway try to replace the marker. */
+    damageMarker: () => writeFileSync(`/proc/${keeper.pid}/root${machine.path}-seen`, Buffer.alloc(512), { flag: "r+" }),
     start() {
       machine.gateway = new Gateway({ dir: machine.dir, before: ["nsenter", ...inside], shell: ":;" });
       return machine.gateway.start();
@@ -61,6 +65,25 @@ describe("a full disk", { skip: needsRight("unshare", "--mount", "mount", "-t", 
 
       await load.finish(second);
       await disk.assertWhole();
+    }));
+
+  test("a gateway that cannot write its restore marker there keeps the epochs", (t) =>
+    withMachine("marker", async (machine) => {
+      const disk = await mountSmallDisk(t, machine);
+      const author = new Author("s");
+      const gateway = await disk.start();
+      await author.take(gateway, publish());
+
+      await until(() => {
+        disk.fill(); // The gateway can free some space.
+        disk.damageMarker();
+        return /cannot write the restore marker/.test(gateway.stderr);
+      }, "a warning");
+      await gateway.kill9();
+      disk.makeRoom();
+
+      await author.audit(await disk.start());
+      author.leave();
     }));
 
   test("a first start says so, and leaves nothing in the way of the next", (t) =>

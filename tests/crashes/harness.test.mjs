@@ -4,6 +4,7 @@
 // The suite can fail: its disk forgets what it may forget, its points kill, and its audit finds a loss.
 
 import assert from "node:assert/strict";
+import { copyFileSync, renameSync, statSync } from "node:fs";
 import { describe, test } from "node:test";
 import { call } from "../support/http.mjs";
 import { sqliteOk } from "../support/process.mjs";
@@ -20,7 +21,7 @@ describe("a power cut", () => {
   function leftOf(calls, fates = []) {
     const disk = new Disk();
     for (const each of calls) disk.follow({ target: "log", ...each });
-    disk.cutPower(() => fates.shift());
+    disk.cutPower((name) => name === "log" && fates.shift());
     return disk.read("log")?.toString();
   }
 
@@ -37,6 +38,30 @@ describe("a power cut", () => {
     assert.equal(leftOf([...safe("old"), { call: "truncate", offset: 1 }]), "old");
     assert.equal(leftOf([...safe("old"), { call: "truncate", offset: 1 }], [true]), "o");
   });
+
+  test("may undo any rename, or keep it without the file's contents", () => {
+    const replace = (text) => [{ call: "create", target: "draft" }, { ...write(0, text), target: "draft" }, { call: "rename" }];
+    const calls = [...safe("old"), ...replace("first"), ...replace("second")];
+    assert.equal(leftOf(calls), "old");
+    assert.equal(leftOf(calls, [true, false, true]), "first");
+    assert.equal(leftOf(calls, [false, true, true]), "second");
+    assert.equal(leftOf(calls, [true, true, false]), "");
+  });
+
+  test("brings back an earlier restore marker with its birth time", () =>
+    withMachine("birth time", async (machine) => {
+      const birthTime = () => statSync(`${machine.path}-seen`, { bigint: true }).birthtimeNs;
+      let first;
+      await machine.live({ point: "after rename marker 2" }, async (gateway) => {
+        first = birthTime();
+        await new Author("s").take(gateway, publish());
+        gateway.signal("SIGTERM");
+      });
+
+      machine.cutPower(() => false);
+
+      assert.equal(birthTime(), first);
+    }));
 });
 
 describe("a point", () => {
@@ -78,6 +103,18 @@ describe("the audit", () => {
       const gateway = await machine.start();
       for (const [author] of steps) await assert.rejects(author.audit(gateway), /acknowledged .*, stored /);
     }));
+
+  test("finds a renewal of the epochs", async () => {
+    const copyMarker = async (machine) => {
+      const author = new Author("s");
+      await machine.live({}, (gateway) => author.take(gateway, publish()).then(() => gateway.stop()));
+      renameSync(`${machine.path}-seen`, `${machine.path}-seen.old`);
+      copyFileSync(`${machine.path}-seen.old`, `${machine.path}-seen`);
+      await assert.rejects(author.audit(await machine.start()), /a crash changes no epoch/);
+    };
+
+    await assert.rejects(withMachine("a copied marker", copyMarker), /a crash is not a restore/);
+  });
 
   test("finds an event that is stored twice, where its idempotency key was lost", () =>
     withMachine("no keys", async (machine) => {

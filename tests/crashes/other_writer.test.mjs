@@ -4,10 +4,13 @@
 // Another program commits without a sync, and the power is cut: its event is safe once the gateway has told of it.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { at, call, publish, streamInfo } from "../support/http.mjs";
 import { run, SqliteSession } from "../support/process.mjs";
 import { openSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
+import { onlyMarkerSurvives } from "./support/choices.mjs";
 import { withMachine } from "./support/machine.mjs";
 
 async function publishUnsynced(machine) {
@@ -17,7 +20,7 @@ async function publishUnsynced(machine) {
 }
 
 async function headAfterPowerCut(machine) {
-  machine.cutPower(() => false);
+  machine.cutPower(onlyMarkerSurvives);
   return (await streamInfo(await machine.start(), "s")).head;
 }
 
@@ -33,6 +36,17 @@ test("an event that a subscriber got stays", () =>
     });
 
     assert.equal(await headAfterPowerCut(machine), 2);
+  }));
+
+test("an event that only the restore marker names stays", () =>
+  withMachine("marker", async (machine) => {
+    await machine.live({}, async (gateway) => {
+      await publishUnsynced(machine);
+      await until(() => readFileSync(`${machine.path}-seen`, "utf8").includes('"s"'), "the marker names the stream");
+      await gateway.kill9();
+    });
+
+    assert.equal(await headAfterPowerCut(machine), 1);
   }));
 
 const tellings = {

@@ -54,6 +54,7 @@ async function walk(t, script, { cutsPower = false, kinds = /./, pointsOfKind = 
   const { calls } = await withMachine("the rehearsal", (machine) => liveThrough(machine, script, new Author("s")));
   const points = pointsOf(calls).filter(([first]) => kinds.test(first));
   assert.ok(points.flat().includes(usesPostgres ? "before send postgres 1" : "before write database 1"), "the rehearsal is traced");
+  assert.ok(usesPostgres || calls.some(({ target }) => target === "marker"), "the restore marker is traced");
   const lives = [];
   const chosen = points.flatMap((ofKind) => spread(chance, ofKind, pointsOfKind));
   for (const point of spread(chance, chosen, amounts.pointsOfLife)) {
@@ -67,7 +68,7 @@ async function walk(t, script, { cutsPower = false, kinds = /./, pointsOfKind = 
 test("a kill at any point of a life loses nothing", (t) => walk(t, everyStep, {}));
 
 if (!usesPostgres) {
-  test("nor does a power cut there", (t) => walk(t, everyStep, { cutsPower: true, kinds: /database|log|journal|folder|client/ }));
+  test("nor does a power cut there", (t) => walk(t, everyStep, { cutsPower: true, kinds: /database|log|journal|draft|marker|folder|client/ }));
 
   // Its thousands of writes are all alike.
   const pointsOfKind = Math.min(amounts.pointsOfKind, 16);

@@ -19,7 +19,7 @@ const rounds_of_store = 50;
 // About so many calls of each kind make a round.
 const calls = usesPostgres
   ? { "send postgres": 150, "send client": 150 }
-  : { "write log": 25, "sync log": 20, "write database": 30, "send client": 150 };
+  : { "write log": 25, "sync log": 20, "write database": 30, "rename marker": 1, "send client": 150 };
 
 function anyPoint(chance) {
   const kind = oneOf(chance, Object.keys(calls));

@@ -4,7 +4,7 @@
 // The store's files are moved, replaced or made read-only below a gateway under load.
 
 import assert from "node:assert/strict";
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
 import { Gateway, runToEnd } from "../support/gateway.mjs";
@@ -43,6 +43,8 @@ async function suffer(machine, end, mishap) {
     await until(() => /replaced/.test(gateway.stderr), "the log says why");
     await gateway[end]();
   });
+  // A database without its marker counts as restored.
+  if (!existsSync(`${path}-seen`)) move(`${gateway.path}-seen`, `${path}-seen`);
   await load.finish(await startOn(machine, path));
   await assertWhole(path);
 }

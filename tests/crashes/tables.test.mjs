@@ -19,6 +19,7 @@ const keyOf = (sequence) => `k${Math.log2(sequence & -sequence)}`;
 /** The only publisher of one stream. Each event's payload and idempotency key are its sequence number. */
 class Table {
   acknowledged = 0;
+  #epoch = null;
 
   constructor(stream) {
     this.stream = stream;
@@ -42,6 +43,9 @@ class Table {
   /** Retries the publish that may have been interrupted, and compares the whole table. */
   async check(gateway) {
     await this.publish(gateway, this.acknowledged + 1);
+    const { epoch } = (await ask(gateway, [200], "GET", at(this.stream))).json;
+    this.#epoch ??= epoch;
+    assert.equal(epoch, this.#epoch, `${this.stream}: a crash changes no epoch`);
     const expected = new Map(Array.from({ length: this.acknowledged }, (_, i) => [keyOf(i + 1), i + 1]));
     const { events } = (await ask(gateway, [200], "GET", at(this.stream, "/events?from=latest"))).json;
     assert.deepEqual(new Map(events.map(({ key, payload }) => [key, payload])), expected);

@@ -19,8 +19,12 @@ export function spread(chance, list, count) {
   return Array.from({ length: count }, (_, part) => oneOf(chance, list.slice(start(part), start(part + 1))));
 }
 
-/** For Disk.cutPower: of what was not synced nothing survives, half, or nearly all. */
+/** For Disk.cutPower: the restore marker gets as far ahead of the store as it can. */
+export const onlyMarkerSurvives = (name) => name === "marker";
+
+/** For Disk.cutPower: of what was not synced nothing survives, half, nearly all, or only the restore marker. */
 export function someSurvive(chance) {
+  if (chance.chance(0.25)) return onlyMarkerSurvives;
   const share = oneOf(chance, [0, 0.5, 0.97]);
   return () => chance.chance(share);
 }

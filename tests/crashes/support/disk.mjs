@@ -1,5 +1,5 @@
 // A disk with a cache, as a model that follows a trace. It promises no more than POSIX: a file's bytes and size are safe once
-// the file is synced, its name or its removal once the folder is.
+// the file is synced, its name, its renaming or its removal once the folder is.
 
 const sector_bytes = 512;
 
@@ -25,21 +25,26 @@ function bySector(change) {
   return parts;
 }
 
-const fileOf = (content) => ({ content, synced: [], unsynced: [] });
+const fileOf = (content, inode) => ({ content, inode, synced: [], unsynced: [] });
 
 export class Disk {
   #files = new Map();
   #syncedNames = new Map();
+  /** Each is [name, file], or [name] for a removal. */
+  #unsyncedNames = [];
   /** How many sectors, truncations and names the power cuts have taken. */
   dropped = 0;
 
   follow({ call, target, offset = 0, bytes = Buffer.alloc(0) }) {
     if (target === "folder") {
-      this.#syncedNames = new Map(this.#files);
+      this.#syncNames();
     } else if (call === "remove") {
-      this.#files.delete(target);
+      this.#setName(target);
+    } else if (call === "rename") {
+      this.#setName(target, Object.assign(this.#files.get("draft"), { inode: offset }));
+      this.#setName("draft");
     } else {
-      if (!this.#files.has(target)) this.#files.set(target, fileOf(Buffer.alloc(0)));
+      if (call === "create" || !this.#files.get(target)) this.#setName(target, fileOf(Buffer.alloc(0)));
       const file = this.#files.get(target);
       if (call === "sync") file.synced.push(...file.unsynced.splice(0));
       else if (call !== "create") file.unsynced.push({ call, offset, bytes });
@@ -52,20 +57,35 @@ export class Disk {
     return file && changed(file.content, [...file.synced, ...file.unsynced]);
   }
 
-  /** `survives()` is asked for each name, truncation and sector of a write that is not safe. */
+  /** Only a file that got its name by a rename has an inode number. */
+  inodeOf(target) {
+    return this.#files.get(target)?.inode;
+  }
+
+  /** `survives(name)` is asked for each change of a name, truncation and sector of a write that is not safe. */
   cutPower(survives) {
-    const isKept = () => {
-      if (survives()) return true;
+    const isKept = (name) => {
+      if (survives(name)) return true;
       this.dropped += 1;
       return false;
     };
-    const left = new Map();
-    for (const name of new Set([...this.#files.keys(), ...this.#syncedNames.keys()])) {
-      const [now, safe] = [this.#files.get(name), this.#syncedNames.get(name)];
-      const file = now === safe || isKept() ? now : safe;
-      if (file) left.set(name, fileOf(changed(file.content, [...file.synced, ...file.unsynced.flatMap(bySector).filter(isKept)])));
+    const names = new Map([...this.#syncedNames, ...this.#unsyncedNames.filter(([name]) => isKept(name))]);
+    this.#files = new Map();
+    for (const [name, file] of names) {
+      if (!file) continue;
+      const kept = file.unsynced.flatMap(bySector).filter(() => isKept(name));
+      this.#files.set(name, fileOf(changed(file.content, [...file.synced, ...kept]), file.inode));
     }
-    this.#files = left;
-    this.#syncedNames = new Map(left);
+    this.#syncNames();
+  }
+
+  #setName(name, file) {
+    this.#files.set(name, file);
+    this.#unsyncedNames.push([name, file]);
+  }
+
+  #syncNames() {
+    this.#syncedNames = new Map(this.#files);
+    this.#unsyncedNames = [];
   }
 }

@@ -1,7 +1,7 @@
 // A store and an address, at which one gateway after the other runs above crash_points.cpp, and whose power can be cut.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, linkSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { env } from "node:process";
@@ -14,13 +14,16 @@ import { Interruption, interruptionOf } from "./interruption.mjs";
 import { parseTrace } from "./trace.mjs";
 
 // The log's index is mapped memory. It stays as the crash left it, and so may be newer than the log.
-const suffixes = { database: "", log: "-wal", journal: "-journal" };
+const suffixes = { database: "", log: "-wal", journal: "-journal", marker: "-seen" };
 const port = await freePort();
 
 export async function assertWhole(store) {
   const { code, stdout, stderr } = await runToEnd(["verify", store]);
   assert.equal(code, 0, stdout + stderr);
 }
+
+/** This also finds a renewal at a time when no test knows an epoch yet. */
+const assertNoRenewal = (gateway) => assert.doesNotMatch(gateway?.stderr ?? "", /restored to an earlier state/, "a crash is not a restore");
 
 class Machine {
   dir = realpathSync(mkdtempSync(join(tmpdir(), "streamld-crash-")));
@@ -60,10 +63,11 @@ class Machine {
     const interruption = await interruptionOf([this.start(options).then(work)]);
     const { code, signal } = await within(this.gateway.exited, `the gateway's end, after ${interruption ?? "its work"}`);
     assert.ok(signal === "SIGKILL" || (code === 0 && !interruption), `it ended with ${signal ?? code}`);
+    assertNoRenewal(this.gateway);
     if (usesPostgres) await this.#awaitLastSession();
     const calls = parseTrace(readFileSync(this.#trace));
     writeFileSync(this.#trace, "");
-    for (const call of calls) if (call.target === "folder" || call.target in suffixes) this.disk.follow(call);
+    for (const call of calls) if (["folder", "draft"].includes(call.target) || call.target in suffixes) this.disk.follow(call);
     const diedAtPoint = calls.some(({ call }) => call === "kill");
     return { calls, diedAtPoint };
   }
@@ -77,13 +81,14 @@ class Machine {
     }
   }
 
-  /** Behind live(). */
+  /** Call it after live(). The files keep their birth times, as in a real power failure, so none looks like a copy. */
   cutPower(survives) {
     this.disk.cutPower(survives);
     for (const [target, suffix] of Object.entries(suffixes)) {
-      const content = this.disk.read(target);
-      rmSync(this.path + suffix, { force: true });
-      if (content) writeFileSync(this.path + suffix, content);
+      const [path, content, inode] = [this.path + suffix, this.disk.read(target), this.disk.inodeOf(target)];
+      if (!content || inode) rmSync(path, { force: true });
+      if (inode) linkSync(`${this.path}.inode-${inode}`, path);
+      if (content) writeFileSync(path, content);
     }
   }
 
@@ -99,7 +104,9 @@ export async function withMachine(label, use) {
   const database = usesPostgres ? await freshDatabase() : null;
   const machine = new Machine(database?.url);
   try {
-    return await use(machine);
+    const result = await use(machine);
+    assertNoRenewal(machine.gateway);
+    return result;
   } catch (cause) {
     throw new Error(`${label}: ${cause.message}\n${machine.gateway?.stderr.slice(-2000)}`, { cause });
   } finally {
