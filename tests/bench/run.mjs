@@ -33,6 +33,7 @@ if (given.help) {
        ./dev bench [--rounds N] [--quick] charts [stream|fleet]
        ./dev bench production [--against BINARY] [--quick] [--seconds N] [retention|restart|rate...]
        ./dev bench production paired --against BINARY [--quick] [--seconds N]
+       ./dev bench production consumers [--quick] [--seconds N]
        ./dev bench --list
 
 See tests/bench/README.md for examples and the method, and docs/development/benchmarks.md for the results.`);

@@ -113,7 +113,7 @@ async function securityFlags(dir, { hasTls, hasTokens }) {
   return [...flags, "--jwt-keys", secretFile(dir)];
 }
 
-/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls; hasTokens. */
+/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls; hasTokens; retention. */
 export const streamld = (options = {}) => ({
   name: options.name ?? "streamld",
   start: ({ preload } = {}) =>
@@ -129,6 +129,7 @@ export const streamld = (options = {}) => ({
         "--log-level",
         "warning",
         ...(await securityFlags(dir, options)),
+        ...(options.retention ? ["--retention", options.retention] : []),
         ...(isPinned() && !options.isFree ? ["--shards", "1"] : []),
       ],
       { isFree: options.isFree, signal: "SIGKILL", preload }, // Nobody needs its drain or its store.

@@ -2,22 +2,22 @@
 
 import { cpus } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import { oldestVisibleAge, publishToEveryTenth, redate } from "./store.mjs";
+import { oldestVisible, publishToEveryTenth, redate } from "./store.mjs";
 
 /** Retention runs once per second, so an event is normally overdue by up to one second and the duration of a round. */
 export const limits = { visibleSeconds: 2, storedSeconds: 5, delayMs: 500 };
 
 export const say = (text) => process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 
-const pauseUntil = (unixMs) => pause(Math.max(0, unixMs - Date.now()));
-const keepsUp = ({ visible, stored }) => visible <= limits.visibleSeconds && stored <= limits.storedSeconds;
+export const pauseUntil = (unixMs) => pause(Math.max(0, unixMs - Date.now()));
+export const keepsUp = ({ visible, stored }) => visible <= limits.visibleSeconds && stored <= limits.storedSeconds;
 
 /**
  * Sets a rule under which five seconds of events are already overdue. These are scattered over the streams, so retention catches up only
  * when the gateways have scanned all streams.
  */
-async function startDeleting(site, { scanSecondsMax }) {
-  const readOverdue = await site.setAge(Math.floor(await oldestVisibleAge(site.sql)) - 5);
+export async function startDeleting(site, { scanSecondsMax }) {
+  const readOverdue = await site.setAge(Math.floor((await oldestVisible(site.sql)).age) - 5);
   const deadline = Date.now() + scanSecondsMax * 1000;
   let isFinished = false;
   const cost = await site.measure(async () => {

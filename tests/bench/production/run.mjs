@@ -5,6 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { outputs } from "../machine.mjs";
 import { baseline, ours } from "../rounds.mjs";
+import { consumers } from "./consumers.mjs";
 import { limits, paired, parts, say } from "./parts.mjs";
 import { withSites } from "./site.mjs";
 
@@ -93,10 +94,31 @@ async function measurePaired(builds, scale) {
   ]);
 }
 
+async function measureConsumers({ binary }, scale) {
+  say("seeding");
+  const phases = await withSites([binary], scale, ([site]) => consumers(site, scale));
+  const rows = {
+    "Postgres cores": ({ postgresCores }) => number(postgresCores),
+    "Cores of both gateways": ({ gatewayCores }) => number(gatewayCores),
+    "p99, ms: publish; delivery": ({ acknowledgementMs, deliveryMs }) => `${number(acknowledgementMs)}; ${number(deliveryMs)}`,
+    "Seconds overdue at the end: visible; stored": (phase) => overdue(phase.overdue),
+    "Backlog at the end, events": (phase) => number(Math.round(phase.overdue.visible * scale.rate)),
+    "Longest wait of another rule, seconds": ({ otherRuleSeconds }) => otherRuleSeconds.toFixed(1),
+    Faults: ({ fault }) => fault ?? "none",
+  };
+  const head = [
+    `Consumer of a pattern: ${number(scale.streams)} streams, ${scale.rate} events per second for ${scale.seconds} s`,
+    ...Object.keys(phases),
+  ];
+  const markdown = table([head, ...Object.entries(rows).map(([title, cell]) => [title, ...Object.values(phases).map(cell)])]);
+  return { markdown, hasFailed: Object.values(phases).some(({ fault }) => fault) };
+}
+
 /** `builds` are `{name, binary}`. A part that fails is reported, and the others still run. */
 export async function measureProduction(names, builds, { isQuick, seconds }) {
   const scale = { ...(isQuick ? quick : full), ...(seconds && { seconds }) };
   if (names.join() === "paired") return { markdown: await measurePaired(builds, scale), hasFailed: false };
+  if (names.join() === "consumers") return measureConsumers(builds[0], { ...scale, seconds: seconds ?? scale.stepSeconds * 4 });
   const unknown = names.find((name) => !Object.hasOwn(parts, name));
   if (unknown) throw new Error(`there is no part "${unknown}"; the parts are: ${Object.keys(parts).join(" ")}`);
   const chosen = Object.keys(parts).filter((part) => names.length === 0 || names.includes(part));

@@ -31,6 +31,16 @@ class Site {
     this.#clients = clients;
   }
 
+  /** The gateway for an administrator's requests. */
+  get gateway() {
+    return this.#gateways[0];
+  }
+
+  async gatewayCpuSeconds() {
+    const each = await Promise.all(this.#gateways.map((gateway) => gateway.cpuSeconds()));
+    return each.reduce((total, seconds) => total + seconds);
+  }
+
   /** Runs a command of clients.mjs. */
   async command(command, options = {}) {
     this.#clients.send({ command, options: { ...options, ports: this.#gateways.map(({ port }) => port) } });
@@ -61,7 +71,7 @@ class Site {
 
   /** Sets the age rule for all streams, and returns its `overdueMeter`. */
   async setAge(age) {
-    await setRule(this.#gateways[0], `${prefix}*`, { age });
+    await setRule(this.gateway, `${prefix}*`, { age });
     return overdueMeter(this.sql, age);
   }
 }

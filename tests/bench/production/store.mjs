@@ -58,7 +58,7 @@ async function findOldest(sql, condition, from = 0) {
   return oldest;
 }
 
-export const oldestVisibleAge = async (sql) => (await findOldest(sql, isVisible)).age;
+export const oldestVisible = (sql) => findOldest(sql, isVisible);
 
 /**
  * Returns a function that measures by how many seconds the oldest event exceeds `age`: the oldest that readers can see, and the oldest

@@ -54,6 +54,17 @@ const keyed = {
   contenders: (gateways) => gateways.map((gateway) => on(streamld(gateway), async (...run) => (await scattered(...run)).map(withDiskBytes))),
 };
 
+/** After the warm-up, the rule deletes as many events as are published. */
+export const underRule = { retention: "*?age=2s", run: publishing({ connections: 64, streams: 1000, warmup: 4 }) };
+
+const withRetention = {
+  name: "publish-retention",
+  title: "durable publish beside a retention rule, 64 connections over 1000 streams",
+  unit: "events/s",
+  goals: [noWorse],
+  contenders: (gateways) => gateways.map((gateway) => on(streamld({ ...gateway, retention: underRule.retention }), underRule.run)),
+};
+
 /** Both programs get the same warm-up, and the table shows the ratio to Redis. */
 const besideRedis = (name, conditions, shape, adapt = (server) => server) => ({
   name,
@@ -77,5 +88,6 @@ export const publishWorks = [
   publish("publish-1", { connections: 1 }, relativeToRedis(1)),
   publish("publish-1000", { connections: 1000, streams: 100 }, { goals: [{ atLeast: 0.7, of: bareAppend.name }] }),
   keyed,
+  withRetention,
   batch,
 ];

@@ -7,7 +7,7 @@ import { noWorse } from "../goals.mjs";
 import { runLoad } from "../machine.mjs";
 import { withPostgres } from "../postgres.mjs";
 import { onPostgres } from "./contender.mjs";
-import { entries, publishing } from "./publish.mjs";
+import { entries, publishing, underRule } from "./publish.mjs";
 
 const durable = { fsync: "on" };
 const payload = JSON.stringify({ text: "x".repeat(245) });
@@ -17,17 +17,25 @@ const batchedInsert = {
   run: ({ seconds }) => withPostgres(async (url) => entries(await runLoad("postgres-pipeline", { url, rows: 64, seconds }), "commit"), durable),
 };
 
-const throughGateway = (name, streams) => ({
+const throughGateway = (name, streams, shape) => ({
   name,
   title: `durable publish on Postgres, 64 connections${streams ? ` over ${streams} streams` : ""}`,
   unit: "events/s",
   limit: batchedInsert.label,
   goals: [noWorse],
   contenders: (gateways) => [
-    ...gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, warmup: 1, ...(streams && { streams }) }), durable)),
+    ...gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, warmup: 1, ...(streams && { streams }), ...shape }), durable)),
     batchedInsert,
   ],
 });
+
+const withRetention = {
+  name: "publish-postgres-retention",
+  title: "durable publish on Postgres beside a retention rule, 64 connections over 1000 streams",
+  unit: "events/s",
+  goals: [noWorse],
+  contenders: (gateways) => gateways.map((gateway) => onPostgres({ ...gateway, retention: underRule.retention }, underRule.run, durable)),
+};
 
 /** Runs `statement` in 16 sessions, each time in a transaction of its own and with a random :stream. */
 function runPgbench(url, statement, seconds) {
@@ -67,4 +75,10 @@ const withSql = {
   contenders: (gateways) => [...gateways.map((gateway) => onPostgres(gateway, publishWithSql, durable)), singleInsert],
 };
 
-export const postgresWorks = [throughGateway("publish-postgres"), throughGateway("publish-postgres-streams", 1000), withSql];
+export const postgresWorks = [
+  throughGateway("publish-postgres"),
+  throughGateway("publish-postgres-streams", 1000),
+  throughGateway("publish-postgres-streams-100000", 100_000, { "warmup-events": 200_000 }), // The warm-up creates most of the streams.
+  withRetention,
+  withSql,
+];
