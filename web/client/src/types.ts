@@ -445,8 +445,8 @@ export interface DeleteOptions {
    */
   readonly head?: number;
   /**
-   * Delete only if every consumer of the stream has processed all events. Otherwise the call rejects with
-   * `consumers-behind`. The default is false, and consumers of patterns are not checked.
+   * Delete only if every consumer of the stream or of a matching pattern has processed all events. Otherwise the
+   * call rejects with `consumers-behind`. The default is false.
    */
   readonly guardConsumers?: boolean;
   /** Cancels the request. Without a signal, the request times out after 30 seconds. */
