@@ -32,8 +32,8 @@ std::string spec_sql(const capture_plan& plan) {
 }
 
 /// Earlier releases saved the default rule without the guard. The key in `meta` makes this run
-/// once, so that a later opt-out stays. A gateway's role can change a rule only through the
-/// function.
+/// once, so that a later opt-out stays. It precedes the installation, because the rule of a new
+/// capture is somebody else's. A gateway's role can change a rule only through the function.
 std::string rule_guard_sql(const capture_plan& plan) {
     const std::string scope = text_literal(plan.streams().low);
     return "INSERT INTO streamld.meta (key, value) VALUES ('capture_guarded:' || " + scope +
@@ -44,14 +44,19 @@ std::string rule_guard_sql(const capture_plan& plan) {
            boolean_literal(plan.is_template()) + " AND name = " + scope +
            " AND age = 86400 AND keep_latest AND NOT keep_from_snapshot\n"
            "    AND coalesce(count, bytes, expire_after, expire_at, tombstone_age, close_after) IS "
-           "NULL;\n";
+           "NULL\n    AND " +
+           text_literal(plan.stream) +
+           " IN (SELECT stream FROM streamld.capture UNION ALL SELECT stream FROM "
+           "streamld.capture_record);\n";
 }
 
+/// keep_latest protects the rows after the capture is removed, and marks the prefix as a capture's.
 std::string retention_rule_sql(const capture_plan& plan) {
     return "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
            "keep_latest)\nVALUES (" +
            boolean_literal(plan.is_template()) + ", " + text_literal(plan.streams().low) +
-           ", 86400, true, true)\nON CONFLICT DO NOTHING;\n";
+           ", 86400, true, true)\nON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = "
+           "true;\n";
 }
 
 /// A single statement is atomic in any client, with or without a transaction.
@@ -143,15 +148,14 @@ std::string check_statements(const capture_plan& plan) {
 }
 
 std::string attach_statements(const capture_plan& plan, bool sets_rule) {
-    std::string sql = meta_statements(plan) + "PERFORM streamld.capture_attach(" +
-                      capture_arguments_sql(plan) + ",\n    '" + plan.name + "', " +
-                      text_literal(plan.selection) + ", " + text_literal(plan.given_name) + ", " +
-                      boolean_literal(plan.moves) + ", " + boolean_literal(!plan.is_refresh) +
-                      ");\n";
+    std::string sql = meta_statements(plan) + rule_guard_sql(plan) +
+                      "PERFORM streamld.capture_attach(" + capture_arguments_sql(plan) +
+                      ",\n    '" + plan.name + "', " + text_literal(plan.selection) + ", " +
+                      text_literal(plan.given_name) + ", " + boolean_literal(plan.moves) + ", " +
+                      boolean_literal(!plan.is_refresh) + ");\n";
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + text_literal(plan.stream) +
                ";\n";
-    sql += rule_guard_sql(plan);
     return sets_rule ? sql + retention_rule_sql(plan) : sql;
 }
 

@@ -152,16 +152,27 @@ std::int64_t renew_epochs_of(const std::string& store) {
 
 void keep_epochs_of(const std::string& store) {
     static_cast<void>(open_store_to_read(store));
+    const std::string path = std::filesystem::weakly_canonical(store);
     try {
         require_openable(store);
-        open_connection({.path = store}, false)
-            ->run("DELETE FROM streamld_meta WHERE key = ?1", restore_marker_key);
+        const auto db = open_connection({.path = store}, false);
+        db->run("DELETE FROM streamld_meta WHERE key = ?1", restore_marker_key);
+        std::filesystem::remove(path + marker_suffix);
+        if (stored_format(*db) == 1 || !can_have_marker(path)) return;
+        // Without a new marker, a gateway would also accept every later copy of this store.
+        db->execute("BEGIN IMMEDIATE");
+        const marker_file marker{.id = new_marker_id(), .publish = find_newest_publish(*db)};
+        write_marker(path, marker, true);
+        save_meta(*db, restore_marker_key, marker.id);
+        db->execute("COMMIT");
     } catch (const storage_fault& fault) {
         throw fault_at(store, fault);
+    } catch (const std::system_error& failure) {
+        throw error(
+            errc::unavailable,
+            path + marker_suffix + " cannot be written: " + failure.code().message()
+        );
     }
-    const std::string marker = std::filesystem::weakly_canonical(store) += marker_suffix;
-    if (::unlink(marker.c_str()) != 0 && errno != ENOENT)
-        throw error(errc::unavailable, marker + " cannot be removed: " + std::strerror(errno));
 }
 
 std::int64_t restore_store(

@@ -12,7 +12,7 @@ namespace streamld::store::sqlite {
 /// For a store that was put back by other means. Returns how many streams there are.
 std::int64_t renew_epochs_of(const std::string& store);
 
-/// Removes the restore marker, so that the next engine accepts the store as it is.
+/// Replaces the restore marker, so that the next engine accepts the store as it is.
 void keep_epochs_of(const std::string& store);
 
 /// Replaces what is in `store` with `backup`, in one transaction of SQLite, so that running

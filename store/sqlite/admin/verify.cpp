@@ -79,6 +79,8 @@ private:
             const std::string part = "the " + object.type + " " + object.name;
             // A tool can spell tables and indexes differently without changing their meaning.
             const bool is_code = object.type == "trigger" || object.type == "view";
+            // The stores of earlier releases lack it.
+            if (here == nullptr && object.name == "streamld_retention_guard") continue;
             if (here == nullptr)
                 report_.add_fault(
                     part +

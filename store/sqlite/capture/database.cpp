@@ -196,7 +196,8 @@ public:
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
         const std::string script = capture_script(db_, plan).fill(
-            options_.is_gateway ? "{guard}{install}{rule_guard}" : "{guard}{install}{rule}"
+            options_.is_gateway ? "{guard}{rule_guard}{install}"
+                                : "{guard}{rule_guard}{install}{rule}"
         );
         if (!can_run(keeping_removal_proofs(script)) ||
             (can_check && !can_compile_writes(plan.table)))

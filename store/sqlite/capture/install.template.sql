@@ -78,17 +78,20 @@ DELETE FROM streamld_meta WHERE key = 'capture_dropping:' || {stream};
 
 --- name: rule_guard
 --- Earlier releases saved the default rule without the guard. The key makes this run once, so that a later opt-out stays.
+--- It precedes the installation, because the rule of a new capture is somebody else's.
 UPDATE streamld_rule
 SET guard_consumers = 1
 WHERE is_prefix = {is_template} AND name = {low} AND age = 86400 AND keep_latest AND NOT keep_from_snapshot
     AND coalesce(count, bytes, expire_after, expire_at, tombstone_age, close_after) IS NULL
+    AND {stream} IN (SELECT stream FROM streamld_capture UNION ALL SELECT stream FROM streamld_capture_record)
     AND NOT EXISTS (SELECT 1 FROM streamld_meta WHERE key = 'capture_guarded:' || {low});
 INSERT OR IGNORE INTO streamld_meta (key, value) VALUES ('capture_guarded:' || {low}, '1');
 
 --- name: rule
-{rule_guard}
-INSERT OR IGNORE INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
-VALUES ({is_template}, {low}, 86400, 1, 1);
+--- keep_latest protects the rows after the capture is removed, and marks the prefix as a capture's.
+INSERT INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
+VALUES ({is_template}, {low}, 86400, 1, 1)
+ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = 1;
 
 --- name: removal
 --- Only a legacy capture has the table {name}_conflict.

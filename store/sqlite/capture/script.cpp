@@ -236,7 +236,7 @@ std::string capture_install_script(connection& db, const capture_plan& plan) {
     const capture_script script(db, plan);
     return atomic_script(
         capture_shared_script() + (plan.is_template() ? script.fill("{check_tenants}\n\n") : "") +
-            script.fill("{check_scope}\n\n{install}\n\n{rule}\n\n{load}") +
+            script.fill("{check_scope}\n\n{rule_guard}\n\n{install}\n\n{rule}\n\n{load}") +
             (plan.drops_history ? script.fill("\n\n{drop_history}") : ""),
         plan.is_template() ? 3 : 2
     );

@@ -92,7 +92,7 @@ void replace_outdated_view(connection& db, const reference_schema& reference) {
     for (const schema_object& object : schema_objects(db))
         if (object.table == view && find_object(reference.objects, object.name) == nullptr)
             sql += object.sql + "\n;";
-    db.execute(keeping_removal_proofs(sql).c_str());
+    db.execute((db.has_table("streamld_meta") ? keeping_removal_proofs(sql) : sql).c_str());
 }
 
 /// Otherwise a new store would look like a restore of the one that had its path before.
@@ -105,11 +105,10 @@ void remove_earlier_marker(connection& db) {
 
 std::string outdated_view(connection& db) {
     constexpr const char* sql = R"(
-        SELECT tbl_name
+        SELECT name
         FROM sqlite_schema
-        WHERE tbl_name = 'streamld_retention'
-            AND (type = 'view' AND instr(sql, 'close_after') = 0
-                OR name = 'streamld_retention_insert' AND instr(sql, 'coalesce(NEW.guard_consumers, 0)')))";
+        WHERE type = 'view' AND name = 'streamld_retention' AND (instr(sql, 'close_after') = 0
+            OR NOT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'streamld_retention_guard')))";
     return db.first<std::string>(sql).value_or("");
 }
 
@@ -178,8 +177,8 @@ std::string prepare_schema(connection& db, const std::string& path) {
         if (db.integer_of("SELECT count(*) FROM sqlite_schema") == 0) db.execute(mark_file);
         if (schema_objects(db).empty()) remove_earlier_marker(db);
         drop_unusable_tables(db, path, reference);
-        create_missing_objects(db, reference);
         replace_outdated_view(db, reference);
+        create_missing_objects(db, reference);
         db.execute("COMMIT");
         return {};
     } catch (const storage_fault&) {

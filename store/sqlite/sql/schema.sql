@@ -661,8 +661,20 @@ BEGIN
         guard_consumers, keep_latest, keep_from_snapshot, tombstone_age, close_after)
     VALUES (
         NEW.stream IS NULL, coalesce(NEW.stream, NEW.prefix), NEW.count, NEW.age, NEW.bytes, NEW.expire_after,
-        NEW.expire_at, coalesce(NEW.guard_consumers, 1), coalesce(NEW.keep_latest, 0),
+        NEW.expire_at, coalesce(NEW.guard_consumers, 0), coalesce(NEW.keep_latest, 0),
         coalesce(NEW.keep_from_snapshot, 0), NEW.tombstone_age, NEW.close_after);
+END;
+
+-- The default of guard_consumers. It is a trigger of its own, because release 0.4.0 takes a store with another text of
+-- the one above for damaged. The two can run in either order.
+CREATE TRIGGER streamld_retention_guard INSTEAD OF INSERT ON streamld_retention
+WHEN NEW.guard_consumers IS NULL
+BEGIN
+    INSERT INTO streamld_retention
+    VALUES (
+        NEW.stream, NEW.prefix, NEW.count, NEW.age, NEW.bytes, NEW.expire_after, NEW.expire_at,
+        1, NEW.keep_latest, NEW.keep_from_snapshot, NEW.tombstone_age, NEW.close_after);
+    SELECT RAISE(IGNORE);
 END;
 
 CREATE TRIGGER streamld_retention_update INSTEAD OF UPDATE ON streamld_retention

@@ -1,5 +1,6 @@
 #include "store/sqlite/watch/marker_file.hpp"
 
+#include "store/common/secret.hpp"
 #include "store/sqlite/file/file_rights.hpp"
 
 #include <array>
@@ -60,6 +61,10 @@ std::string marker_text(const marker_file& marker, std::int64_t born_at) {
 }
 
 } // namespace
+
+std::string new_marker_id() {
+    return new_secret().substr(0, 16);
+}
 
 marker_file read_marker(const std::string& store) {
     const std::string path = store + marker_suffix;

@@ -23,6 +23,8 @@ struct marker_file {
     newest_publish publish = {};
 };
 
+[[nodiscard]] std::string new_marker_id();
+
 /// `store` is the path of the database, without symbolic links.
 [[nodiscard]] marker_file read_marker(const std::string& store);
 

@@ -1,6 +1,5 @@
 #include "store/sqlite/watch/restore_marker.hpp"
 
-#include "store/common/secret.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/file/file_rights.hpp"
 
@@ -90,7 +89,7 @@ bool restore_marker::try_update(bool has_write_lock) {
     const marker_file old = read_marker(path_);
     const std::string id = find_meta(*db_, restore_marker_key);
     const marker_file current{
-        .id = id.empty() ? new_secret().substr(0, 16) : id, .publish = find_newest_publish(*db_)};
+        .id = id.empty() ? new_marker_id() : id, .publish = find_newest_publish(*db_)};
     // The writer is about to renew the epochs.
     if (has_lost_publish(*db_, current.publish, known)) return true;
     if (!can_have_file_ && id.empty()) return true;

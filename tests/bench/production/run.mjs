@@ -102,7 +102,6 @@ async function measureConsumers({ binary }, scale) {
     "Cores of both gateways": ({ gatewayCores }) => number(gatewayCores),
     "p99, ms: publish; delivery": ({ acknowledgementMs, deliveryMs }) => `${number(acknowledgementMs)}; ${number(deliveryMs)}`,
     "Seconds overdue at the end: visible; stored": (phase) => overdue(phase.overdue),
-    "Backlog at the end, events": (phase) => number(Math.round(phase.overdue.visible * scale.rate)),
     "Longest wait of another rule, seconds": ({ otherRuleSeconds }) => otherRuleSeconds.toFixed(1),
     Faults: ({ fault }) => fault ?? "none",
   };

@@ -81,12 +81,23 @@ describe("the rule of a captured table", { concurrency: true }, () => {
     assert.deepEqual(await latest("ended"), []);
   });
 
-  test("is not changed by a capture if somebody else has set it", async () => {
-    const rule = await setRule(gateway, "chosen", { count: 99, guardConsumers: false });
+  test("keeps its opt-out at the first capture, even if it has the limits of the default", async () => {
+    const rule = await setRule(gateway, "chosen", { ...savedRule, guardConsumers: false });
 
     await captured("chosen");
 
     assert.deepEqual(await ruleOf(gateway, "chosen"), rule);
+  });
+
+  test("gets keepLatest if it precedes the capture, so that a removed capture can resume", async () => {
+    await setRule(gateway, "earlier.*", { count: 99 });
+    await captured("earlier", "earlier.{tenant}");
+    await drained("earlier.a");
+    await capture("earlier", "--remove");
+
+    await capture("earlier", "--stream", "earlier.{tenant}");
+
+    assert.equal((await ruleOf(gateway, "earlier.a")).keepLatest, true);
   });
 
   for (const [table, stream, scope] of [

@@ -168,6 +168,19 @@ const gap = [
     },
   ],
   [both, "a move by a copy without --keep-epochs", { act: (s) => s.backUp().then(() => restoreElsewhere(s)) }],
+  [
+    sqlite,
+    "a copy of a store that --keep-epochs has just accepted",
+    {
+      async act(s) {
+        await stopped("cp -a data copy")(s);
+        s.useDirectory("copy");
+        await s.command("--keep-epochs");
+        await stopped("cp -a copy again")(s);
+        s.useDirectory("again");
+      },
+    },
+  ],
 ];
 
 const noGap = [
