@@ -53,8 +53,8 @@ trim_or_refuse(exchange& request, store::trim_request wanted) {
         const auto progress = co_await read_pattern_progress(request);
         if (progress) {
             require_processed(request, *progress, wanted.through);
-            wanted.through =
-                std::min(wanted.through, progress->head); // Later events are unchecked.
+            // Later events are unchecked.
+            wanted.through = std::min(wanted.through, progress->head);
         }
     }
     try {

@@ -53,8 +53,10 @@ def create_stale_capture(program: str, path: str, environment: dict[str, str]) -
 
 
 def scrape(directory: str) -> str:
-    request(directory, "POST", "/streams/orders/events", "{}")
+    # The consumer comes first, or the rule could delete the event that it must hold back.
+    request(directory, "PUT", "/streams/orders")
     request(directory, "PUT", "/streams/orders/consumers/billing", '{"offset":0}')
+    request(directory, "POST", "/streams/orders/events", "{}")
     # The gateway loads its retention rules and captures in the background.
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline:
