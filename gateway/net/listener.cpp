@@ -13,6 +13,7 @@
 #include <exception>
 #include <fcntl.h>
 #include <linux/filter.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <utility>
 
@@ -100,6 +101,9 @@ void listener::limit_initial_window(std::size_t memory_budget_bytes) noexcept {
     const int socket = acceptor_.native_handle();
     if (::setsockopt(socket, SOL_SOCKET, buffer_lock, &unlocked, sizeof unlocked) != 0) return;
     ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    // On newer kernels, that also caps the window and its scale for the life of each connection.
+    const int largest_window = 65'535 << 14;
+    ::setsockopt(socket, IPPROTO_TCP, TCP_WINDOW_CLAMP, &largest_window, sizeof largest_window);
     ::setsockopt(socket, SOL_SOCKET, buffer_lock, &unlocked, sizeof unlocked);
 }
 

@@ -67,13 +67,14 @@ asio::awaitable<bool> websocket_connection::read() {
             const std::size_t step = transport_.connection().read_size(
                 std::clamp(size, idle_buffer_bytes_max, small_bytes_max), missing
             );
-            const std::size_t room = std::min(size + step, bytes_max);
+            std::size_t room = std::min(size + step, bytes_max);
             if (memory_->counts(room)) {
                 const memory_demand demand{
                     use_of_body(size + missing), room, 0, wire::kept_input(missing)};
-                const bool has_memory = co_await hold_memory(demand);
+                const bool has_memory = co_await hold_message(demand, size);
                 if (!has_memory && !is_closing_) co_return false;
                 if (!has_memory) size = 0;
+                room = std::min(std::max(room, memory_->bytes()), bytes_max);
             }
             if (size == message_.size()) message_.resize(room);
         }
@@ -102,10 +103,41 @@ asio::awaitable<bool> websocket_connection::read() {
     }
 }
 
-asio::awaitable<bool> websocket_connection::hold_memory(memory_demand demand) {
+/// Returns the size of the whole message if it is small and has arrived, and otherwise 0.
+std::size_t websocket_connection::arrived_size(std::size_t read_bytes) {
+    constexpr std::size_t beast_buffer_bytes = 1536; // Beast does not tell how much it has read.
+    // The result is less than the argument only in the last frame.
+    const std::size_t missing = stream_->read_size_hint(small_bytes_max + 1);
+    const bool has_arrived = read_bytes + missing <= small_bytes_max &&
+                             missing <= transport_.available() + beast_buffer_bytes;
+    return has_arrived ? read_bytes + missing : 0;
+}
+
+/// A small message that has arrived does not wait for the uploads that are still arriving.
+asio::awaitable<bool>
+websocket_connection::hold_message(memory_demand demand, std::size_t read_bytes) {
+    std::size_t size = arrived_size(read_bytes);
+    if (size == 0) {
+        const std::function<bool()> has_arrived = [&] {
+            return (size = arrived_size(read_bytes)) > 0;
+        };
+        const bool has_memory = co_await hold_memory(demand, has_arrived);
+        if (has_memory || size == 0 || is_closing_) co_return has_memory;
+    }
+    demand.use = memory_use::small_request;
+    demand.bytes = std::max(demand.bytes, size + 1);
+    const bool has_memory = co_await hold_memory(demand);
+    // If the last bytes are late after all, the message must not keep the share of publishes.
+    if (has_memory) memory_->set(memory_use::small_body, demand.bytes);
+    co_return has_memory;
+}
+
+asio::awaitable<bool>
+websocket_connection::hold_memory(memory_demand demand, std::function<bool()> is_obsolete) {
     wire& connection = transport_.connection();
-    const auto gives_up = [this, &connection](clock::duration) {
-        return is_closing_ || connection.out.is_closed() || connection.has_timed_out();
+    const auto gives_up = [this, &connection, &is_obsolete](clock::duration) {
+        return is_closing_ || connection.out.is_closed() || connection.has_timed_out() ||
+               (is_obsolete && is_obsolete());
     };
     const bool has_memory = co_await memory_->hold(demand, gives_up);
     if (!has_memory && memory_->cannot_pause())
@@ -121,7 +153,7 @@ memory_demand websocket_connection::inflation_demand() const {
     if (message_.size() > small_bytes_max) return large;
     std::string trial = message_;
     if (inflate_message(trial, small_bytes_max) == inflation_fault::too_large) return large;
-    return {memory_use::small_body, memory_->counts(trial.size()) ? trial.size() : 0};
+    return {memory_use::small_request, memory_->counts(trial.size()) ? trial.size() : 0};
 }
 
 bool websocket_connection::is_open() const noexcept {

@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,8 +56,9 @@ public:
     [[nodiscard]] memory_charge& memory() noexcept { return *memory_; }
 
     /// Pauses the input until memory() holds the demand. Returns false if the connection is
-    /// closing.
-    boost::asio::awaitable<bool> hold_memory(memory_demand demand);
+    /// closing, or if the demand becomes obsolete.
+    boost::asio::awaitable<bool>
+    hold_memory(memory_demand demand, std::function<bool()> is_obsolete = {});
 
     /// When message() was read from the socket. Messages that were read together have the same
     /// time.
@@ -98,6 +100,8 @@ public:
     void abort() noexcept { transport_.connection().abort(); }
 
 private:
+    [[nodiscard]] std::size_t arrived_size(std::size_t read_bytes);
+    boost::asio::awaitable<bool> hold_message(memory_demand demand, std::size_t read_bytes);
     [[nodiscard]] bool is_open() const noexcept;
     [[nodiscard]] bool pop_compressed_text();
     [[nodiscard]] memory_demand inflation_demand() const;

@@ -29,6 +29,11 @@ public:
 
     [[nodiscard]] wire& connection() noexcept { return *connection_; }
 
+    /// The input that a read would get without waiting.
+    [[nodiscard]] std::size_t available() noexcept {
+        return unread_input().size() + connection_->available();
+    }
+
     template <typename Buffers, typename Handler>
     void async_read_some(const Buffers& buffers, Handler handler) {
         async_wait([this, token = std::weak_ptr(read_token_), buffers, done = std::move(handler)](
