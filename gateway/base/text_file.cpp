@@ -1,6 +1,7 @@
 #include "base/text_file.hpp"
 
-#include <algorithm>
+#include "store/common/file_kind.hpp"
+
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
@@ -15,13 +16,6 @@ namespace streamld {
 namespace {
 
 constexpr std::uintmax_t text_file_bytes_max = std::uintmax_t{64} << 20;
-
-/// PowerShell saves text as UTF-16, where every other byte of most is zero.
-bool is_utf16(std::string_view bytes) {
-    const auto zeros = std::count(bytes.begin(), bytes.end(), '\0');
-    return bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff") ||
-           static_cast<std::size_t>(zeros) > bytes.size() / 4;
-}
 
 } // namespace
 
@@ -42,7 +36,7 @@ std::string read_key_file(const std::string& path) {
     std::ifstream file{path, std::ios::binary};
     std::string text{std::istreambuf_iterator<char>{file}, {}};
     if (!file) throw std::invalid_argument(std::generic_category().message(errno));
-    if (is_utf16(text))
+    if (store::classify_file(text).is == store::file_kind::utf16)
         throw std::invalid_argument("the file is UTF-16 or contains NUL bytes; save it as UTF-8");
     return std::string{without_byte_order_mark(text)};
 }

@@ -1,6 +1,7 @@
 #include "http_client/target.hpp"
 
 #include "base/text_file.hpp"
+#include "store/common/file_kind.hpp"
 
 #include <cerrno>
 #include <curl/curl.h>
@@ -58,7 +59,7 @@ std::string token_in(const std::string& path, const std::string& option) {
             subject + "cannot be read: " + std::generic_category().message(errno)
         );
     file >> word;
-    if (word.starts_with("\xFF\xFE") || word.starts_with("\xFE\xFF"))
+    if (store::classify_file(word).is == store::file_kind::utf16)
         throw std::invalid_argument(subject + "is UTF-16; save it as UTF-8");
     const std::string_view token = without_byte_order_mark(word);
     if (token.empty()) throw std::invalid_argument(subject + "contains no token");

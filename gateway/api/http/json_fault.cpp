@@ -1,6 +1,7 @@
 #include "api/http/json_fault.hpp"
 
 #include "base/ascii.hpp"
+#include "store/common/file_kind.hpp"
 #include "store/event.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
@@ -19,9 +20,8 @@ struct sign {
     const char* cure;
 };
 
-constexpr const char* compressed = "the data is compressed: send it uncompressed";
-constexpr const char* utf16 =
-    "the text is UTF-16: save it as UTF-8 (in PowerShell, use Out-File -Encoding utf8)";
+constexpr const char* not_text_advice =
+    "the data is binary, not text; specify its type with -H 'Content-Type: ...'";
 constexpr const char* encoded =
     "the text is percent-encoded; with curl, use --json instead of --data-urlencode";
 constexpr const char* comment = "JSON does not allow comments: remove them";
@@ -31,16 +31,6 @@ constexpr const char* curly_quotes = "these are typographic quotes: replace them
 
 /// How texts begin that are no JSON as a whole.
 constexpr sign beginnings[] = {
-    {"\xFF\xFE", utf16},
-    {"\xFE\xFF", utf16},
-    {"\x1F\x8B", compressed},         // gzip
-    {"\x28\xB5\x2F\xFD", compressed}, // Zstandard
-    {"\x78\x9C", compressed},         // zlib
-    {"\x78\x01", compressed},         // zlib, fastest
-    {"\x78\xDA", compressed},         // zlib, best
-    {"PK\x03\x04", compressed},       // ZIP
-    {"\3757zXZ", compressed},         // xz
-    {"BZh", compressed},              // bzip2
     {"%7B", encoded},
     {"%5B", encoded},
     {"```", "the text is a Markdown code block: send only its content"},
@@ -116,11 +106,10 @@ const char* number_advice(std::string_view before, std::string_view rest) {
 }
 
 const char* cure_of(std::string_view text, std::size_t at) {
+    if (const char* const advice = describe_non_text(text)) return advice;
     if (const char* const cure = find_sign(beginnings, text)) return cure;
-    // Every other byte of most UTF-16 is zero, also where it has no mark.
-    if (text.substr(0, 4).find('\0') != std::string_view::npos) return utf16;
     if (!store::is_utf8(text))
-        return at == 0 ? "the data is not text; specify its type with -H 'Content-Type: ...'"
+        return at == 0 ? not_text_advice
                        : "the text may be Latin-1 (Windows-1252): convert it to UTF-8; in "
                          "PowerShell, add -ContentType 'application/json; charset=utf-8'";
     const auto before = text.substr(0, at);
@@ -141,8 +130,22 @@ const char* cure_of(std::string_view text, std::size_t at) {
 
 } // namespace
 
-bool is_compressed(std::string_view text) {
-    return find_sign(beginnings, text) == compressed;
+bool begins_like_json(std::string_view text) {
+    return trimmed(text, white_space).find_first_of("{[\"") == 0;
+}
+
+const char* describe_non_text(std::string_view start) {
+    switch (store::classify_file(start).is) {
+    case store::file_kind::utf16:
+        return "the text is UTF-16: save it as UTF-8 (in PowerShell, use Out-File -Encoding utf8)";
+    case store::file_kind::compressed:
+        return "the data is compressed: send it uncompressed";
+    case store::file_kind::binary:
+        return not_text_advice;
+    case store::file_kind::text:
+        break;
+    }
+    return nullptr;
 }
 
 std::string describe_fault(std::string_view text, const store::json_check& check) {

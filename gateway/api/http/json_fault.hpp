@@ -10,8 +10,11 @@
 
 namespace streamld::api {
 
-/// True if the text begins like a file of a common compression format.
-[[nodiscard]] bool is_compressed(std::string_view text);
+/// True if the text begins like a JSON object, array or string.
+[[nodiscard]] bool begins_like_json(std::string_view text);
+
+/// Returns the cause and its remedy if the input is not text, and otherwise null.
+[[nodiscard]] const char* describe_non_text(std::string_view start);
 
 /// "expected a member's name at byte 7; a comma stands before the end: leave it out". `text` is
 /// what `check` is of.

@@ -8,6 +8,7 @@
 #include "base/text_file.hpp"
 #include "base/utf8.hpp"
 #include "encoding/message_data.hpp"
+#include "store/common/file_kind.hpp"
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"
 
@@ -29,32 +30,43 @@ bool is_json_data(std::string_view text) {
            store::check_json(text, store::json_depth_max);
 }
 
+/// True if only its end keeps the text from being a JSON object, array or string.
+bool is_start_of_json(std::string_view text) {
+    constexpr std::size_t token_bytes_max = 6; // The fault of a cut token is at its start.
+    const auto check = store::check_json(text, store::json_depth_max);
+    return begins_like_json(text) && (check || check.at + token_bytes_max >= text.size());
+}
+
+/// Returns the longest prefix of whole characters whose JSON string fits in `bytes_max`.
+std::string_view longest_piece(std::string_view text, std::size_t bytes_max) {
+    constexpr std::size_t quote_bytes = 2;
+    constexpr std::string_view replacement = "\uFFFD";
+    std::string quoted;
+    std::size_t size = 0;
+    for (std::size_t bytes = quote_bytes; size < text.size();) {
+        const std::size_t valid = utf8_character_size(text.substr(size));
+        quoted.clear();
+        append_json_string(quoted, valid > 0 ? text.substr(size, valid) : replacement);
+        bytes += quoted.size() - quote_bytes;
+        if (bytes > bytes_max && size > 0) break;
+        size += std::max<std::size_t>(valid, 1);
+    }
+    return text.substr(0, size);
+}
+
 } // namespace
 
-std::string event_splitter::to_json_payload(std::string_view text, std::size_t line) {
-    const std::string_view start = line == 1 ? text.substr(0, 2) : "";
-    if (start.find('\0') != std::string_view::npos || start == "\xFF\xFE" || start == "\xFE\xFF")
-        throw line_problem(
-            kind::invalid_payload,
-            line,
-            "the text is UTF-16 or binary; convert it to UTF-8 with iconv"
-        );
+std::string event_splitter::to_json_payload(std::string_view text, std::size_t line, bool is_text) {
     std::string payload;
     if (format_ == split_format::sse && is_json_data(text)) {
         payload = verbatim_payload(text);
-    } else if (format_ == split_format::mixed && is_json_data(text)) {
+    } else if (format_ == split_format::mixed && !is_text && is_json_data(text)) {
         append_on_one_line(payload, text);
     } else if (store::is_utf8(text)) {
         append_json_string(payload, text);
-    } else if (line == 1 && (is_compressed(text) || text.find('\0') != std::string_view::npos)) {
-        throw line_problem(
-            kind::invalid_payload,
-            line,
-            "the data is compressed or binary; send uncompressed UTF-8 text"
-        );
     } else if (repairs_text_) {
         if (repaired_lines_++ == 0) first_repaired_line_ = line;
-        payload = to_json_payload(replace_invalid_utf8(text), line);
+        payload = to_json_payload(replace_invalid_utf8(text), line, is_text);
     } else {
         throw line_problem(
             kind::invalid_payload, line, "the text is not valid UTF-8; convert it with iconv"
@@ -72,15 +84,25 @@ void event_splitter::add(std::string_view piece) {
     buffer_.erase(0, std::exchange(start_, 0));
     if (piece.empty() && buffer_.empty()) buffer_.shrink_to_fit(); // The writer is idle.
     buffer_ += piece;
+    if (beginning_.size() >= store::file_kind_bytes || piece.empty()) return;
+    beginning_ += piece.substr(0, store::file_kind_bytes - beginning_.size());
+    if (format_ != split_format::json) non_text_advice_ = describe_non_text(beginning_);
 }
 
 std::optional<split_event> event_splitter::next() {
+    if (non_text_advice_ != nullptr)
+        throw line_problem(
+            kind::invalid_payload,
+            1,
+            std::string("the input is not lines of text; ") + non_text_advice_
+        );
     while (const auto line = next_line()) {
-        if (first_line_.empty()) first_line_ = line->substr(0, quoted_line_bytes_max);
         if (format_ == split_format::sse) {
             if (auto message = read_field(*line)) return message;
         } else if (format_ != split_format::json) {
-            return split_event{to_json_payload(*line, lines_), {}, lines_};
+            const bool is_piece = std::exchange(follows_piece_, is_within_line_) || is_within_line_;
+            return split_event{
+                to_json_payload(*line, lines_, is_piece), {}, lines_, is_within_line_};
         } else if (!trimmed(*line, " \t\r").empty()) {
             return split_event{std::string(*line), {}, lines_};
         }
@@ -97,21 +119,43 @@ std::optional<std::string_view> event_splitter::next_line() {
     const std::size_t end = format_ == split_format::sse ? rest.find_first_of("\r\n", scanned_)
                                                          : rest.find('\n', scanned_);
     std::string_view line = rest.substr(0, end);
-    check_size(line.size(), lines_ + 1);
     const bool has_break = end != std::string_view::npos;
-    if (!has_break && (!is_finished_ || line.empty())) {
-        scanned_ = line.size();
+    const std::size_t line_bytes = line.size();
+    const bool is_complete = has_break || (is_finished_ && !line.empty());
+    if (!is_complete && line_bytes <= payload_bytes_max_ + line_overhead_bytes_max) {
+        scanned_ = line_bytes;
         return std::nullopt;
     }
-    follows_cr_ = has_break && rest[end] == '\r';
-    start_ += line.size() + (has_break ? 1 : 0);
-    scanned_ = 0;
-    ++lines_;
     if (line.ends_with('\r')) line.remove_suffix(1);
-    // Concatenated files can each have a byte-order mark.
-    line = without_byte_order_mark(line);
+    if (!is_within_line_) {
+        ++lines_;
+        // Concatenated files can each have a byte-order mark.
+        line = without_byte_order_mark(line);
+    }
+    scanned_ = 0;
+    const std::string_view piece = first_piece(line);
+    is_within_line_ = piece.size() < line.size();
+    if (is_within_line_) {
+        start_ = static_cast<std::size_t>(piece.data() - buffer_.data()) + piece.size();
+        return piece;
+    }
+    check_size(line_bytes, lines_);
+    follows_cr_ = has_break && rest[end] == '\r';
+    start_ += line_bytes + (has_break ? 1 : 0);
     ends_within_field_ = !has_break && !trimmed(line).empty() && !line.starts_with(':');
     return line;
+}
+
+/// Returns the whole line unless it must be divided. An incomplete line is longer than the limit,
+/// so its missing end does not change the result.
+std::string_view event_splitter::first_piece(std::string_view line) const {
+    constexpr std::size_t escape_bytes_max = 6;
+    if (!divides_lines_ || (line.size() + 1) * escape_bytes_max <= payload_bytes_max_) return line;
+    if (format_ == split_format::mixed && !is_within_line_ &&
+        (line.size() > payload_bytes_max_ ? is_start_of_json(line.substr(0, payload_bytes_max_))
+                                          : is_json_data(replace_invalid_utf8(line))))
+        return line;
+    return longest_piece(line, payload_bytes_max_);
 }
 
 std::optional<split_event> event_splitter::read_field(std::string_view line) {
@@ -170,9 +214,11 @@ std::optional<split_event> event_splitter::take_last_message() {
     if (has_messages_) return std::nullopt;
     const std::string detail =
         "the input has no server-sent events; they are UTF-8 lines that start with `data:`";
-    if (first_line_.empty()) throw problem(kind::invalid_payload, detail);
+    std::string_view start = trimmed(without_byte_order_mark(beginning_), "\r\n");
+    start = start.substr(0, std::min(start.find_first_of("\r\n"), quoted_line_bytes_max));
+    if (start.empty()) throw problem(kind::invalid_payload, detail);
     throw problem_with_input(
-        kind::invalid_payload, detail + ", but it starts with: ", printable(first_line_)
+        kind::invalid_payload, detail + ", but it starts with: ", printable(start)
     );
 }
 

@@ -7,9 +7,9 @@
 
 namespace streamld::api {
 
-/// Returns the fields as a JSON object, or the value of a lone `payload` field. Any other body is
+/// Returns the fields as a JSON object, or the JSON of a lone `payload` field. Any other body is
 /// returned unchanged, so the caller must validate the result. Throws problem if the result exceeds
-/// `bytes_max`, or if a field is not UTF-8.
+/// `bytes_max`, or if a field is not UTF-8 or has two readings.
 [[nodiscard]] std::string form_to_payload(std::string body, std::size_t bytes_max);
 
 } // namespace streamld::api

@@ -37,6 +37,9 @@ split_body split_into_events(arrival body, api::split_format format) {
         splitter.finish();
         take_events();
     } catch (const api::problem& error) {
+        // Input that is not text is refused as soon as the evidence has arrived.
+        if (error.detail().find("not lines of text") != std::string::npos)
+            return {.events = {}, .error = "not text"};
         result.error = error.to_message({});
         require(error.status() / 100 == 4 && is_json(result.error), "an error is a 4xx with JSON");
     }
@@ -61,8 +64,9 @@ bool try_streaming_publish(std::string_view input) {
     if (letter == "t") format = split_format::text;
     if (letter == "m") format = split_format::mixed;
     const auto body = split_into_events(arrival::whole(input), format);
+    const auto in_pieces = split_into_events(arrival::in_pieces(input), format);
     require(
-        body == split_into_events(arrival::in_pieces(input), format),
+        body == in_pieces || (body.error == "not text" && !in_pieces.error.empty()),
         "splitting the input changes nothing"
     );
     for (const auto& event : body.events) {

@@ -99,6 +99,31 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     assert.equal(await metric(gateway, "streamld_refused_total"), 0);
   });
 
+  test("a small WebSocket message that has arrived does not wait for slow uploads", async (t) => {
+    const gateway = await startWithClock(t, inContainer(limit));
+    const upload = { method: "POST", path: at("slow", "/events"), headers: { ...json, "content-length": 60_000 }, body: "x".repeat(57_000) };
+    const budget = await budgetOf(gateway);
+    await sendCrowd(t, gateway, {}, 600, () => upload);
+    await until(async () => (await heldBytes(gateway, "small_requests")) > 0.9 * budget, "the uploads to fill the budget");
+
+    for (const perMessageDeflate of [false, true])
+      for (const bytes of [5000, 20_000]) {
+        const send = (client) => client.ask({ "@type": "Publish", stream: "small", payload: "x".repeat(bytes) });
+        assert.equal((await within(withWs(gateway, "", send, { perMessageDeflate }), "the publish", 30))["@type"], "Published");
+      }
+  });
+
+  test("an oversized form is refused before it is copied", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    const headers = { "content-type": "application/x-www-form-urlencoded" };
+    const before = await gateway.rss("VmHWM");
+
+    for (const name of ["photo", "payload"])
+      assert.equal((await call(gateway, "POST", at("forms", "/events"), { headers, body: `${name}=${"x".repeat(15 * mebibyte)}` })).status, 413);
+
+    assert.ok((await gateway.rss("VmHWM")) - before < 25 * mebibyte);
+  });
+
   test("streaming publishes that cannot pause are aborted, and the gateway keeps responding", async (t) => {
     const gateway = await startWithLimit(t, limit / 2);
     const upload = { method: "POST", path: at("lines", "/events?each=line"), headers: { "content-type": "text/plain" }, body: "x".repeat(200_000) };
@@ -168,6 +193,13 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     assert.equal(await bufferUnder(limit), 32 * 1024);
     assert.equal(await bufferUnder(3 * limit), 116 * 1024);
     assert.equal(await bufferUnder(4 * limit), systemDefault);
+  });
+
+  test("a low limit does not cap the window of a connection", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    await sendCrowd(t, gateway, {}, 1, () => ({ path: "/healthz" }));
+    const { stdout } = await run("ss", ["--tcp", "--info", `sport = :${gateway.port}`]);
+    assert.ok(Number(/wscale:\d+,(\d+)/.exec(stdout)[1]) >= 4, stdout);
   });
 
   test("a gateway that started without a limit asks for a restart when it gets one", async (t) => {

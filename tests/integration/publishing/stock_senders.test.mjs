@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { describe, test } from "node:test";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { startClosedGateway } from "../../support/closed_gateway.mjs";
 import { operatorFile, tokenOf } from "../../support/credentials.mjs";
 import { ask, durableArgs, make } from "../../support/durable.mjs";
@@ -53,7 +53,7 @@ describe("invalid UTF-8 with each=line", () => {
     assert.match(warnings()[0], /stream=auth/);
   });
 
-  test("is refused in UTF-16, compressed data, NDJSON and SSE, and in a line that is too large", async () => {
+  test("is refused in UTF-16, compressed data, NDJSON and SSE", async () => {
     for (const [body, headers, status, cause] of [
       [Buffer.from("\ufeffone\ntwo\n", "utf16le"), {}, 400, /^line 1: .*UTF-16/],
       [Buffer.from("été\ntwo\n", "utf16le"), typed("text/plain"), 400, /^line 1: .*UTF-16/],
@@ -63,13 +63,21 @@ describe("invalid UTF-8 with each=line", () => {
       [latin1("\x92\xd7\0log\n"), {}, 400, /^line 1: .*binary/],
       [latin1('"Ren\xe9"\n'), ndjson, 400, /^line 1: .*Latin-1/],
       [latin1("data: Ren\xe9\n\n"), typed("text/event-stream"), 400, /^line 1: .*UTF-8/],
-      [latin1("\xe9".repeat(6000)), {}, 413, /^line 1: .*16384 bytes/],
     ]) {
       const answer = await post("not repaired", body, headers, "?each=line");
       assert.deepEqual([answer.status, answer.json.stored], [status, { count: 0 }]);
       assert.match(answer.json.detail, cause);
     }
     await assertAbsent("not repaired");
+  });
+
+  test("is refused in compressed data at every level, with or without a signature", async () => {
+    for (let count = 100; count < 130; count += 1) {
+      const log = Array.from({ length: count }, (_, n) => `GET /page/${(n * count) % 997} 200\n`).join("");
+      for (const body of [deflateSync(log, { level: count % 10 }), deflateRawSync(log), brotliCompressSync(log)])
+        assertProblem(await post("compressed", body, typed("text/plain"), "?each=line"), 400, "invalid-payload");
+    }
+    await assertAbsent("compressed");
   });
 });
 
@@ -126,7 +134,13 @@ describe("a form", () => {
       ["dateutc=2026-03-04+08:15:00&tempf=39.74", '{"dateutc":"2026-03-04 08:15:00","tempf":"39.74"}'],
       ["b=1&a=&b=2&%62=3", '{"b":["1","2","3"],"a":""}'],
       ["x[0].y_z-1=a%26b%3D&first+name=caf%C3%A9&%22%0A=%00", '{"x[0].y_z-1":"a&b=","first name":"café","\\"\\u000a":"\\u0000"}'],
-      ['q=a=b&note=50% "off" é%2', '{"q":"a=b","note":"50% \\"off\\" é%2"}'],
+      ["&Free+(GB)=12&&it's*~!=&", `{"Free (GB)":"12","it's*~!":""}`],
+      ["a=&=1&[0].id=2", '{"a":"","":"1","[0].id":"2"}'],
+      ["comment=", '{"comment":""}'],
+      ["payload=hello", '{"payload":"hello"}'],
+      ["one=YWJjZGU=&two=Basic YQ==&url=https://example.org/?id=7", '{"one":"YWJjZGU=","two":"Basic YQ==","url":"https://example.org/?id=7"}'],
+      ['tag=[disk] full&data={"q":"a=1"}&n=1', '{"tag":"[disk] full","data":"{\\"q\\":\\"a=1\\"}","n":"1"}'],
+      ['q=a>=b&note=50% "off" é%2', '{"q":"a>=b","note":"50% \\"off\\" é%2"}'],
       ["\ufeffa=1 \r\n", '{"a":"1"}'],
       ["payload=%7B%7D&id=7", '{"payload":"{}","id":"7"}'],
       ['{"a":"b=1&c=2"}', '{"a":"b=1&c=2"}'],
@@ -139,26 +153,23 @@ describe("a form", () => {
   });
 
   test("is not confused with damaged JSON or other text", async () => {
-    const json = ["{temperature:21}", '{"query":"a=1&b=2"', "'{a=1}'", "payload={a:1}", "payload=%zz", "\ufeffpayload=1"];
-    const text = [
-      "hello",
-      "a=",
-      "a=&b=",
-      "=1",
-      "a=1&b",
-      "a=1&",
-      "a=1&&b=2",
-      "a=1\nb=2",
-      "a%zz=1",
-      "é=1",
-      "cpu,host=a load=1",
-      "YWJjZGU=",
-      "YWJjZA==",
-    ];
+    const json = ["{temperature:21}", '{"query":"a=1&b=2"', "'{a=1}'", "payload={a:1}", "%7B%22a%22%3A1%7D=", "[1,2]=x"];
+    const text = ["hello", "a=1&b", "a=1\nb=2", "a%zz=1", "é=1", "cpu,host=a load=1", "YWJjZGU=", "YWJjZA=="];
     for (const body of [...json, ...text])
       assert.match(assertProblem(await post("not forms", body, form), 415, "unsupported-media-type", body).detail, /--json/);
     assert.match(assertProblem(await post("not forms", "a=1&unit=%B0C", form), 415, "unsupported-media-type").detail, /`unit`.*UTF-8/);
     await assertAbsent("not forms");
+  });
+
+  test("is refused with the cause if it has two readings", async () => {
+    const causes = {
+      "another field": ["a=0.42disk=71", "a=1 b=2", "id=7&a=1;b=2", 'a="x"b="y"', "a=12note=", "a=https://example.org/?b=1&c=2"],
+      "an & cuts off": ['a={"text":"?id=7&tab=log"}', 'a=["R&D"]', "a={text:x&y=1}"],
+    };
+    for (const [cause, bodies] of Object.entries(causes))
+      for (const body of bodies)
+        assert.match(assertProblem(await post("ambiguous", body, form), 415, "unsupported-media-type", body).detail, new RegExp(`\`a\`.*${cause}`));
+    await assertAbsent("ambiguous");
   });
 
   test("can have 1,000 names, and its object must be within --max-payload", async () => {

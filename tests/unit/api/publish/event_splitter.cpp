@@ -19,6 +19,7 @@ using streamld::api::split_format;
 /// Returns "line:key:payload;" for each event, followed by the error if there is one.
 std::string split(split_format format, std::string_view input, std::size_t piece_bytes = 1) {
     streamld::api::event_splitter splitter(format, 100);
+    splitter.divide_long_lines();
     std::string result;
     try {
         for (std::size_t at = 0; at < input.size() + piece_bytes; at += piece_bytes) {
@@ -30,11 +31,13 @@ std::string split(split_format format, std::string_view input, std::size_t piece
                 const auto check =
                     streamld::store::check_json(event->payload, streamld::store::json_depth_max);
                 BOOST_REQUIRE(format == split_format::json || check);
-                result +=
-                    std::to_string(event->line) + ':' + event->key + ':' + event->payload + ';';
+                result += std::to_string(event->line) + ':' + event->key + ':' + event->payload +
+                          (event->is_partial ? '+' : ';');
             }
         }
     } catch (const streamld::api::problem& error) {
+        // Input that is not text can be refused before the lines that precede the evidence.
+        if (error.detail().find("not lines of text") != std::string::npos) return "not text";
         result += error.detail();
     }
     return result;
@@ -56,7 +59,7 @@ BOOST_AUTO_TEST_CASE(invalid_input_is_reported_after_the_events_before_it) {
     );
     BOOST_TEST(split(split_format::sse, "event:\t\n").starts_with("line 1: an event name"));
     BOOST_TEST(split(split_format::sse, "{\"error\":1}").ends_with("with: {\"error\":1}"));
-    BOOST_TEST(split(split_format::text, {"a\0\n\0", 4}).starts_with("line 1: the text is UTF-16"));
+    BOOST_TEST(split(split_format::text, {"a\0\n\0", 4}) == "not text");
 }
 
 BOOST_AUTO_TEST_CASE(a_message_of_many_short_lines_is_bounded) {
@@ -64,6 +67,21 @@ BOOST_AUTO_TEST_CASE(a_message_of_many_short_lines_is_bounded) {
     for (int line = 0; line < 10'000; ++line)
         input += "data\n";
     BOOST_TEST(split(split_format::sse, input, 1000).starts_with("line 1: the payload exceeds"));
+}
+
+BOOST_AUTO_TEST_CASE(a_long_line_is_divided_between_characters_unless_it_is_json) {
+    const std::string full(98, 'x');
+    const std::string almost(97, 'x');
+    BOOST_TEST(split(split_format::text, full + "\r\n") == "1::\"" + full + "\";");
+    BOOST_TEST(
+        split(split_format::text, almost + "é\nb") == "1::\"" + almost + R"("+1::"é";2::"b";)"
+    );
+    BOOST_TEST(
+        split(split_format::mixed, full + "42\n42") == "1::\"" + full + R"("+1::"42";2::42;)"
+    );
+    const std::string rest = std::string(20'000, 'x') + "\"]\n";
+    BOOST_TEST(split(split_format::mixed, "[\"" + rest).starts_with("line 1: the payload exceeds"));
+    BOOST_TEST(split(split_format::mixed, "[ 5%] " + rest).ends_with(R"(x\"]";)"));
 }
 
 BOOST_AUTO_TEST_CASE(the_result_does_not_depend_on_the_pieces) {
@@ -94,6 +112,7 @@ BOOST_AUTO_TEST_CASE(the_result_does_not_depend_on_the_pieces) {
         for (const auto format :
              {split_format::json, split_format::text, split_format::mixed, split_format::sse}) {
             const std::string whole = split(format, input, input.size() + 1);
+            if (whole == "not text") continue;
             BOOST_TEST(split(format, input) == whole);
             BOOST_TEST(split(format, input, 2 + random() % 9) == whole);
         }

@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(a_form_lends_its_only_field_payload) {
         published("{\"payload\":\"a=b&c\"}").request.events[0].payload == "{\"payload\":\"a=b&c\"}"
     );
 
-    for (const auto* body : {"payload=%7B%7D&token", "payload=hello", "a=", "payload=%"})
+    for (const auto* body : {"payload=%7B%7D&token", "payload=%7B", "YQ==", "payload={%"})
         BOOST_TEST(
             is_about(publish_fault(body), "unsupported-media-type", "field is `payload`"), body
         );
