@@ -157,7 +157,7 @@ boost::asio::awaitable<void> engine::renew_leases(std::vector<lease_request>, de
     throw error(errc::unavailable, "this engine does not support leases");
 }
 
-boost::asio::awaitable<expiry_outcome> engine::expire_due(std::size_t, deadline_t) {
+boost::asio::awaitable<expiry_outcome> engine::expire_due(expiry_request, deadline_t) {
     throw error(errc::unavailable, "this engine cannot expire keys");
 }
 

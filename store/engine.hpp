@@ -35,6 +35,8 @@ struct new_event {
     std::optional<std::string> key;
     bool is_snapshot = false;
     bool is_checked = false; // True: check_json(payload, json_depth_max) was content already.
+    // JSON that the key gets instead of a tombstone when the request's `ttl` has passed, or null.
+    std::shared_ptr<const std::string> on_expiry;
 
     new_event() = default;
 
@@ -250,10 +252,19 @@ struct lease_request {
     std::chrono::milliseconds remaining{0}; // Counted from now, on the store's clock.
 };
 
+struct expiry_request {
+    std::size_t limit = 0; // Of keys and streams.
+    // If set, writers could not reach the store until this long ago, and may still return. No
+    // stream that existed then is closed. An `on_expiry` payload from before then waits for as long
+    // again as it had waited by then.
+    std::optional<std::chrono::milliseconds> since_outage = {};
+};
+
 struct expiry_outcome {
     std::size_t expired_keys = 0;
     std::size_t closed_streams = 0;
     std::size_t processed = 0; // Also counts expiries that had become obsolete.
+    bool has_more = false;     // The call has stopped at a limit.
 };
 
 struct save_outcome {
@@ -577,10 +588,10 @@ public:
     /// postpone the expiry of a stream.
     virtual boost::asio::awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline);
-    /// Processes at most `limit` keys and streams that have expired, each exactly once among all
+    /// Processes some of the keys and streams that have expired, each exactly once among all
     /// processes. Nothing expires unless someone calls this. It writes only if something is due.
     virtual boost::asio::awaitable<expiry_outcome>
-    expire_due(std::size_t limit, deadline_t deadline);
+    expire_due(expiry_request request, deadline_t deadline);
     /// Closes a stream as abandoned. Returns false and changes nothing if the stream is missing,
     /// closed or a mirror's copy, or if its epoch or head differs from `expected`.
     virtual boost::asio::awaitable<bool> abandon(stream_info expected, deadline_t deadline);

@@ -25,7 +25,7 @@ using auth::right;
 constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
 constexpr std::string_view subscription_names[] = {"stream", "search", "after", "limit"};
 constexpr std::string_view publish_names[] = {
-    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each", "status"};
+    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "on-expiry", "each", "status"};
 constexpr std::string_view publish_many_names[] = {"status"};
 constexpr std::string_view lease_names[] = {"ttl"};
 constexpr std::string_view stream_info_names[] = {"sync"};

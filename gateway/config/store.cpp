@@ -139,7 +139,7 @@ setting_group store_settings() {
                 "abandon-timeout",
                 "How long a broken streaming publish with `close=true` can be resumed before its "
                 "stream is closed as abandoned. The `untilDisconnect` keys of a lost connection "
-                "also expire within this time.",
+                "also expire within this time. After an outage, writers get this long to return.",
                 {std::chrono::seconds{1}, std::chrono::hours{1}},
                 [](auto& all) -> auto& { return all.retention.abandon_timeout; }
             ),

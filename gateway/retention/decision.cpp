@@ -65,7 +65,9 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     if (rule.age && std::max(through, found.old_through) < bounds.head)
         wanted.next_at = std::min(wanted.next_at, found.next_event_at + *rule.age * second_ms + 1);
     if (rule.close_after && !bounds.is_closed && !found.is_protected) {
-        const auto close_at = silent_since(stream) + *rule.close_after * second_ms;
+        auto close_at = silent_since(stream) + *rule.close_after * second_ms;
+        if (stream.created_at < found.grace.begin / second_ms)
+            close_at = std::max(close_at, found.grace.end);
         wanted.closes = now >= close_at;
         if (!wanted.closes) wanted.next_at = std::min(wanted.next_at, close_at);
     }

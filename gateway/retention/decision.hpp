@@ -1,6 +1,7 @@
 #pragma once
 // What a rule wants of a stream at a moment. Moments are milliseconds since 1970. Pure; any thread.
 
+#include "retention/outage_watch.hpp"
 #include "store/retention_store.hpp"
 
 #include <cstdint>
@@ -19,6 +20,7 @@ struct findings : store::retention_state {
     // The slowest consumer of a matching pattern, if pattern_guard.hpp was asked.
     store::pattern_consumer pattern_consumer = {};
     store::offset_t pattern_handled_through = store::offset_max;
+    grace_period grace = {}; // A stream that is older than its beginning stays open until its end.
 };
 
 struct decision {

@@ -1,5 +1,6 @@
 #include "retention/expirer.hpp"
 
+#include "base/moment.hpp"
 #include "retention/lookout.hpp"
 
 #include <boost/asio/post.hpp>
@@ -34,6 +35,7 @@ expirer::expirer(
           [this] { return run_round(); }
       ),
       engine_(engine), leases_(leases), rules_(rules) {
+    rules.outages.configure(abandon_timeout);
     leases.configure(abandon_timeout, [this, &loop] {
         boost::asio::post(loop, [this] { request_round(); });
     });
@@ -57,9 +59,11 @@ void expirer::request_round() {
 
 boost::asio::awaitable<void> expirer::run_round() {
     has_work_ = false;
+    rules_.outages.begin_round(present_moment());
     // If a renewal fails, expiring would delete the keys of connected writers.
     co_await update_leases();
     if (rules_.configured()->is_applied) co_await expire();
+    rules_.outages.end_round(present_moment());
 }
 
 boost::asio::awaitable<void> expirer::update_leases() {
@@ -86,10 +90,14 @@ boost::asio::awaitable<void> expirer::save_updates() {
 }
 
 boost::asio::awaitable<void> expirer::expire() {
-    const auto outcome = co_await engine_.expire_due(expiry_batch_size, call_deadline());
+    store::expiry_request request{.limit = expiry_batch_size};
+    const std::int64_t now = present_moment();
+    if (const grace_period grace = rules_.outages.grace_at(now); now < grace.end)
+        request.since_outage = std::chrono::milliseconds(now - grace.begin);
+    const auto outcome = co_await engine_.expire_due(request, call_deadline());
     rules_.expired_keys += outcome.expired_keys;
     rules_.abandoned_streams += outcome.closed_streams;
-    if (outcome.processed == expiry_batch_size) request_round();
+    if (outcome.has_more) request_round();
 }
 
 } // namespace streamld::retention

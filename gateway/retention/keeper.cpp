@@ -248,6 +248,7 @@ std::optional<store::retention_action> keeper::plan(surveyed_stream& stream) {
     // The leader is not notified of an empty stream, so the gateway that created it handles it.
     decision wanted;
     if (lookout_.is_leader() || !info.last_event_at) {
+        stream.found.grace = registry_.outages.grace_at(present_moment());
         wanted = decide(rule, stream.found, now_);
         due_.add(info.stream, std::max(wanted.next_at, now_ + 1));
         if (stream.found.tenant_check_at <= now_) due_.add(info.stream, now_);

@@ -46,7 +46,8 @@ std::string rule_metrics(
     write_sums(out, figures, registry.removed_by_all());
     out.counter(
         "retention_expired_keys_total",
-        "Tombstones that this gateway published for keys with `ttl` or `untilDisconnect`.",
+        "Tombstones and `on-expiry` payloads that this gateway published for keys with `ttl` or "
+        "`untilDisconnect`.",
         registry.expired_keys.load()
     );
     out.counter(

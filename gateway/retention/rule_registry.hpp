@@ -3,6 +3,7 @@
 // have changed, and what rules have removed. One per process; any thread.
 
 #include "retention/holds.hpp"
+#include "retention/outage_watch.hpp"
 #include "retention/rule.hpp"
 #include "retention/settings.hpp"
 
@@ -68,6 +69,8 @@ public:
 
     void report(keeper_figures now);
     [[nodiscard]] keeper_figures figures() const;
+
+    outage_watch outages;
 
     // For the metrics.
     std::atomic<std::uint64_t> expired_keys{0};

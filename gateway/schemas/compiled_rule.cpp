@@ -14,7 +14,8 @@ namespace {
 std::int64_t steps_allowed(const store::append_request& publish) {
     std::int64_t steps = 250'000;
     for (const auto& event : publish.events)
-        steps += 1000 + 16 * std::ssize(event.payload);
+        steps += 1000 + 16 * (std::ssize(event.payload) +
+                              (event.on_expiry ? std::ssize(*event.on_expiry) : 0));
     return std::min<std::int64_t>(steps, 20'000'000);
 }
 
@@ -48,6 +49,11 @@ validation_result compiled_rule::check(const store::append_request& publish) con
     for (std::size_t i = 0; i < publish.events.size(); ++i) {
         const auto event = store::as_published(publish.content_type, publish.events[i].payload);
         auto faults = validate_event(*this, event.content_type, event.payload, steps_left);
+        if (const auto& last = publish.events[i].on_expiry; last && faults.empty()) {
+            faults = validate_event(*this, store::default_content_type, *last, steps_left);
+            for (fault& each : faults)
+                each.detail += " (in the payload for the expiry)";
+        }
         if (!faults.empty()) ++found.events;
         for (fault& each : faults)
             if (found.first.size() < faults_max) found.first.emplace_back(i, std::move(each));

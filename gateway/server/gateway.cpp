@@ -176,6 +176,7 @@ boost::asio::awaitable<void> gateway::end(
     open_addresses& addresses, std::chrono::milliseconds limit, std::chrono::milliseconds delay
 ) {
     services_.is_draining = true;
+    rules_.outages.begin_drain();
     background_.begin_drain();
     co_await drain(shards_, addresses, limit, delay);
     background_.stop();

@@ -29,7 +29,8 @@ checked_append check_append(append_request&& request) {
 std::size_t bytes_of(const append_request& request) {
     std::size_t sum = request.stream.size() + write_bytes;
     for (const new_event& event : request.events)
-        sum += event.payload.size() + (event.key ? event.key->size() : 0);
+        sum += event.payload.size() + (event.key ? event.key->size() : 0) +
+               (event.on_expiry ? event.on_expiry->size() : 0);
     return sum;
 }
 

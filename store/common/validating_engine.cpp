@@ -258,8 +258,8 @@ public:
         return inner_->renew_leases(std::move(requests), deadline);
     }
 
-    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        return inner_->expire_due(limit, deadline);
+    awaitable<expiry_outcome> expire_due(expiry_request request, deadline_t deadline) override {
+        return inner_->expire_due(request, deadline);
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {

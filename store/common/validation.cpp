@@ -33,6 +33,12 @@ void require_payload(const new_event& event, bool is_json, bool is_object) {
         throw error(errc::invalid_payload, "a JSON-LD payload must be an object");
 }
 
+[[gnu::cold]] void require_expiry_payload(const append_request& request, const std::string& json) {
+    if (request.ttl.count() == 0 || request.lease_owner != 0)
+        throw error(errc::invalid_payload, "a payload for the expiry requires a ttl and no lease");
+    require_payload(new_event(json), true, false);
+}
+
 void require_settable(const retention_scope& scope) {
     require_valid(scope);
     if (scope.is_prefix && scope.name.ends_with('*'))
@@ -119,6 +125,7 @@ void require_offset(offset_t offset) {
         require_payload(event, is_json, is_object);
         if (request.ttl.count() > 0 && (!event.key || type == tombstone_content_type))
             throw error(errc::invalid_payload, "only an event that sets a key can expire");
+        if (event.on_expiry) require_expiry_payload(request, *event.on_expiry);
     }
     require_ttl(request.ttl);
 }

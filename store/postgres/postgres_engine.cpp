@@ -311,8 +311,8 @@ public:
         return run_update(renew_leases_query(requests), deadline);
     }
 
-    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        return lane_.run_write<&postgres::expire_due>(deadline, hooks(), limit);
+    awaitable<expiry_outcome> expire_due(expiry_request request, deadline_t deadline) override {
+        return lane_.run_write<&postgres::expire_due>(deadline, hooks(), request);
     }
 
     awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {

@@ -251,10 +251,10 @@ public:
         return run_update<&sqlite::renew_leases>(deadline, std::move(requests));
     }
 
-    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        const bool is_due = co_await run_read<&has_due_expiry>(deadline);
+    awaitable<expiry_outcome> expire_due(expiry_request request, deadline_t deadline) override {
+        const bool is_due = co_await run_read<&has_due_expiry>(deadline, request);
         if (!is_due) co_return expiry_outcome();
-        co_return co_await run_write<&sqlite::expire_due>(deadline, limit);
+        co_return co_await run_write<&sqlite::expire_due>(deadline, request);
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {

@@ -1,10 +1,10 @@
+#include "store/common/file_kind.hpp"
 #include "store/common/json_text.hpp"
 #include "store/transfer/export_file.hpp"
 #include "store/transfer/safeguards.hpp"
 
 #include <boost/json/parse.hpp>
 
-#include <array>
 #include <istream>
 #include <utility>
 
@@ -19,29 +19,20 @@ constexpr std::size_t chunk_bytes = std::size_t{256} << 10;
 constexpr std::size_t line_bytes_max = payload_bytes_max / 3 * 4 + (std::size_t{64} << 10);
 constexpr std::string_view payload_member = ",\"payload\":";
 
-struct file_kind {
-    std::string_view magic;
-    const char* advice;
-};
-
-// What people's tools make of an export, by its first bytes.
-constexpr std::array other_files{
-    file_kind{"\x1f\x8b", "it is compressed; use: gunzip -c FILE | streamld import STORE"},
-    file_kind{"\x28\xb5\x2f\xfd", "it is compressed; use: zstd -dc FILE | streamld import STORE"},
-    file_kind{
-        "\xfd"
-        "7zXZ",
-        "it is compressed; use: xz -dc FILE | streamld import STORE"},
-    file_kind{"BZh", "it is compressed; use: bunzip2 -c FILE | streamld import STORE"},
-    file_kind{"PK\x03\x04", "it is a ZIP file; use: unzip -p FILE | streamld import STORE"},
-    file_kind{
-        "\xff\xfe",
-        "it was saved as UTF-16; save it as UTF-8, or redirect the output with cmd instead of "
-        "PowerShell"},
-    file_kind{"\xfe\xff", "it was saved as UTF-16; save it as UTF-8"},
-    file_kind{"SQLite format 3", "it is a SQLite database; use: streamld restore STORE FILE"},
-    file_kind{"PGDMP", "it is a Postgres dump; use pg_restore, then: streamld restore STORE"},
-};
+/// Returns advice if the input is one of the files that people mistake for an export.
+std::string describe_other_file(std::string_view start) {
+    if (start.starts_with("SQLite format 3"))
+        return "it is a SQLite database; use: streamld restore STORE FILE";
+    if (start.starts_with("PGDMP"))
+        return "it is a Postgres dump; use pg_restore, then: streamld restore STORE";
+    const file_kind kind = classify_file(start);
+    if (kind.is == file_kind::utf16)
+        return "it was saved as UTF-16; save it as UTF-8, or redirect the output with cmd instead "
+               "of PowerShell";
+    if (kind.is != file_kind::compressed) return {};
+    return "it is compressed; use: " + std::string(kind.decompressor) +
+           " FILE | streamld import STORE";
+}
 
 [[noreturn]] void refuse_line(std::uint64_t number, const std::string& why) {
     throw error(errc::foreign, "line " + std::to_string(number) + " " + why);
@@ -195,7 +186,7 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     if (!first.has("format") || first.text("format") != "streamld-export")
         refuse("is not the header of a streamld export");
     header_.version = first.number("version");
-    if (header_.version < 1 || header_.version > 5)
+    if (header_.version < 1 || header_.version > 6)
         refuse("specifies an export format that this version does not support; use a newer streamld"
         );
     header_.streams = static_cast<std::uint64_t>(first.number("streams"));
@@ -247,7 +238,10 @@ export_record parse_export_line(std::string_view text, std::uint64_t number) {
         return exported_attribute{line.text("attribute"), line.text("value")};
     if (line.has("expiringKey"))
         return expiry_record{
-            line.text("expiringKey"), line.number("event"), line.number("expiresAtMs")};
+            line.text("expiringKey"),
+            line.number("event"),
+            line.number("expiresAtMs"),
+            line.has("onExpiryBase64") ? line.bytes("onExpiryBase64") : ""};
     if (line.has("pattern"))
         return pattern_consumer{line.text("pattern"), line.text("consumer"), line.text("position")};
     if (line.has("deletedStream"))
@@ -270,9 +264,8 @@ void export_reader::refuse(const std::string& why) const {
 void export_reader::refuse_other_files() {
     static_cast<void>(fill());
     if (buffer_.starts_with("\xEF\xBB\xBF")) at_ = 3;
-    for (const file_kind& kind : other_files)
-        if (buffer_.starts_with(kind.magic))
-            throw error(errc::foreign, std::string("the input is not an export: ") + kind.advice);
+    if (const std::string advice = describe_other_file(buffer_); !advice.empty())
+        throw error(errc::foreign, "the input is not an export: " + advice);
 }
 
 /// Into `line_`, without its end. False at the end of the input; half a line is none, but editors

@@ -106,6 +106,12 @@ void export_validator::operator()(const expiry_record& expiry) {
             expiry.offset <= stream_.bounds.head,
         "has an invalid or misplaced expiry"
     );
+    require(
+        expiry.payload.empty() ||
+            (!expiry.key.empty() && expiry.payload.size() <= payload_bytes_max &&
+             check_json(expiry.payload, json_depth_max)),
+        "has an invalid payload for an expiry"
+    );
 }
 
 void export_validator::operator()(const pattern_consumer& consumer) {

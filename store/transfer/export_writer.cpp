@@ -117,7 +117,10 @@ void export_writer::add(const exported_attribute& attribute) {
 void export_writer::add(const expiry_record& expiry) {
     line_ = "{\"expiringKey\":" + quoted_json(expiry.key) +
             ",\"event\":" + std::to_string(expiry.offset) +
-            ",\"expiresAtMs\":" + std::to_string(expiry.expires_at) + "}";
+            ",\"expiresAtMs\":" + std::to_string(expiry.expires_at);
+    if (!expiry.payload.empty())
+        line_ += ",\"onExpiryBase64\":\"" + to_base64(expiry.payload) + '"';
+    line_ += '}';
     write_line();
 }
 

@@ -94,8 +94,12 @@ export_header make_header(carrier& from, const std::string& prefix) {
         require_version(rule.keep_latest || rule.keep_from_snapshot || rule.tombstone_age ? 4 : 2);
         if (rule.close_after) require_version(5);
     }
-    for (const export_table table : {export_table::expiries, export_table::pattern_consumers})
-        if (from.scan(table, prefix)->next()) require_version(5);
+    for (const auto rows = from.scan(export_table::expiries, prefix);
+         header.version < 6 && rows->next();) {
+        const auto [stream, expiry] = rows->get<std::tuple<std::string_view, expiry_record>>();
+        require_version(expiry.payload.empty() ? 5 : 6);
+    }
+    if (from.scan(export_table::pattern_consumers, prefix)->next()) require_version(5);
     if (from.scan(export_table::schemas, prefix)->next()) require_version(3);
     if (from.scan(export_table::attributes, prefix)->next()) require_version(2);
     for (const auto rows = from.scan(export_table::deletions, prefix);

@@ -18,6 +18,7 @@ struct expiry_record {
     std::string key;             // Empty if the stream closes.
     offset_t offset = 0;         // A newer event with the key cancels the expiry.
     std::int64_t expires_at = 0; // In milliseconds since 1970.
+    std::string payload = {};    // If not empty, this JSON replaces the tombstone.
 };
 
 struct transfer_event {

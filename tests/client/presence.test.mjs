@@ -25,6 +25,11 @@ describe("presence", () => {
     }, `the rows "${expected}"`);
 
   for (const transport of transports) {
+    it(`onExpiry replaces the tombstone (${transport})`, async (t) => {
+      await connect(t, gateway, { transport }).publish(`jobs-${transport}`, "running", { key: "a", ttl: 1, onExpiry: "lost & gone" });
+      await hasRows(`jobs-${transport}`, "a=lost & gone");
+    });
+
     it(`a reconnect restores the last accepted payload of each key that is still held (${transport})`, async (t) => {
       const stream = `room-${transport}`;
       await call(gateway, "PUT", at(stream, "/schema"), { headers: { "Content-Type": "application/json" }, body: '{"type":"integer"}' });

@@ -24,7 +24,7 @@ void release_lease(store_fixture& store, const std::string& key, std::int64_t ow
 }
 
 streamld::store::expiry_outcome run_expiry(store_fixture& store, std::size_t limit = 100) {
-    return store.loop.await(store.engine().expire_due(limit, in_time()));
+    return store.loop.await(store.engine().expire_due({limit}, in_time()));
 }
 
 } // namespace
@@ -183,6 +183,28 @@ CONTRACT_CASE(only_an_unchanged_local_stream_can_be_abandoned) {
     copy.append.stream = "copy";
     copy.attributes[streamld::store::mirrored_attribute] = "true";
     BOOST_TEST(!abandon(store.loop.await(store.engine().amend(copy, in_time()))));
+}
+
+CONTRACT_CASE(large_payloads_replace_their_tombstones_in_batches_of_bounded_size) {
+    const std::string payload =
+        '"' + std::string(streamld::store::expiry_batch_bytes / 2, 'x') + '"';
+    auto batch = leased_key("x", 0);
+    batch.ttl = std::chrono::milliseconds(1);
+    for (const char* key : {"y", "z"})
+        batch.events.emplace_back("2", key);
+    for (auto& event : batch.events)
+        event.on_expiry = std::make_shared<const std::string>(payload);
+    store.append(batch);
+
+    streamld::store::expiry_outcome first;
+    while (first.processed == 0)
+        first = run_expiry(store);
+    const auto second = run_expiry(store);
+
+    BOOST_TEST((first.expired_keys == 2U && first.has_more));
+    BOOST_TEST((second.expired_keys == 1U && !second.has_more));
+    const auto last = store.read_all("a", 5).events.at(0);
+    BOOST_TEST((last.payload == payload && last.content_type == "application/json"));
 }
 
 CONTRACT_CASE(an_event_without_a_key_cannot_expire) {

@@ -108,6 +108,7 @@ export const messages = {
       "close",
       "tombstone",
       "ttl",
+      "onExpiry",
       "untilDisconnect",
       "ref",
     ],

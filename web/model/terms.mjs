@@ -145,6 +145,7 @@ export const terms = {
     maximum: 31_536_000,
     description: "Delete `key` after this many seconds, unless it is published again.",
   },
+  onExpiry: value("Payload", "With `ttl`, publish this payload for `key` instead of deleting it."),
   untilDisconnect: {
     type: "boolean",
     default: false,
@@ -184,6 +185,7 @@ export const terms = {
  */
 export const linked = {
   payload: { "@context": [null, { xsd }] },
+  onExpiry: { "@type": "@json" },
   stream: {},
   cursors: { "@type": "@json" },
   heads: { "@type": "@json" },

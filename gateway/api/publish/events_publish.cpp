@@ -5,6 +5,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
+#include "api/publish/abandonment.hpp"
 #include "api/publish/batch_size.hpp"
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/event_broker.hpp"
@@ -86,13 +87,16 @@ published(const std::string& stream, publish_form form, const store::append_outc
 /// Turns the body, which has arrived, into the events of `wanted`. `signer` may be null.
 void add_body(exchange& request, const auth::webhook_secret* signer, publication& wanted) {
     auto& body = request.http->body();
-    const std::size_t key_bytes = wanted.key ? wanted.key->size() : 0;
-    parse_within_memory(request, body.size(), key_bytes, [&](const settings& limits) {
+    const std::size_t body_bytes = body.size();
+    const std::size_t key_bytes =
+        (wanted.key ? wanted.key->size() : 0) + (wanted.on_expiry ? wanted.on_expiry->size() : 0);
+    parse_within_memory(request, body_bytes, key_bytes, [&](const settings& limits) {
         if (wanted.wants_cloud_events || request.header("ce-specversion"))
             add_cloud_events(wanted, request.request(), std::move(body), limits);
         else
             add_events(wanted, std::move(body), limits);
     });
+    if (wanted.on_expiry) add_on_expiry(wanted, body_bytes, request.shard.settings);
     count_event_memory(request, wanted.request.events.size(), key_bytes);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
@@ -121,19 +125,21 @@ answer_t publish_whole_body(exchange& request) {
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
     write_admission admission(request);
+    std::unique_ptr<problem> refusal;
     try {
         auto publishing = admission.publish(std::move(wanted.request), wanted.last_lines);
         const auto outcome = co_await std::move(publishing);
-        if (!form.has_events) {
-            const auto info = co_await request.read(&store::engine::info, request.names[0]);
-            form.is_abandoned = info && info->bounds.is_abandoned;
-        }
+        if (!form.has_events) form.is_abandoned = co_await is_abandoned(request);
         co_return published(request.names[0], form, outcome);
     } catch (const store::error& fault) {
         // The delivery is stored already, and an error would only make the sender retry for days.
-        if (!may_retry_differ || fault.which() != store::errc::idempotency_conflict) throw;
-        co_return replayed_without_body();
+        if (may_retry_differ && fault.which() == store::errc::idempotency_conflict)
+            co_return replayed_without_body();
+        if (fault.which() != store::errc::stream_closed) throw;
+        refusal = std::make_unique<problem>(fault);
     }
+    co_await explain_closed_stream(request, *refusal);
+    throw problem(*refusal);
 }
 
 answer_t publish_body(exchange& request) {

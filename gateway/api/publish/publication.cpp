@@ -162,6 +162,8 @@ void read_publish_options(const net::request& head, const parameters& query, pub
     wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
     wanted.is_snapshot = query.flag("snapshot");
     if (const auto* ttl = query.find("ttl")) wanted.request.ttl = read_ttl(*ttl);
+    if (const auto* json = query.find("on-expiry"))
+        wanted.on_expiry = read_on_expiry("on-expiry", *json, wanted.request);
     wanted.wants_cloud_events = query.flag("cloudevents");
     if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
         wanted.request.is_batch = true;
@@ -318,6 +320,34 @@ std::chrono::seconds read_ttl(std::string_view text) {
     return ttl;
 }
 
+std::shared_ptr<const std::string>
+read_on_expiry(std::string_view name, std::string_view json, const store::append_request& request) {
+    const std::string subject = '`' + std::string(name) + '`';
+    if (request.ttl.count() == 0)
+        throw problem(kind::invalid_parameter, subject + " requires a key and `ttl`");
+    if (const auto check = store::check_json(json, store::json_depth_max); !check)
+        throw problem(
+            kind::invalid_payload,
+            subject + " is not valid JSON: " + check.fault + " at byte " +
+                std::to_string(check.at) + "; in a URL, percent-encode it"
+        );
+    return std::make_shared<const std::string>(json);
+}
+
+void add_on_expiry(publication& wanted, std::size_t body_bytes, const settings& limits) {
+    for (store::new_event& event : wanted.request.events) {
+        if (event.on_expiry) continue;
+        event.on_expiry = wanted.on_expiry;
+        body_bytes += wanted.on_expiry->size();
+    }
+    if (body_bytes > limits.body_bytes_max)
+        throw problem(
+            kind::payload_too_large,
+            "with one copy of `on-expiry` for each key, the request exceeds the limit of " +
+                std::to_string(limits.body_bytes_max) + " bytes; send smaller batches"
+        );
+}
+
 void check_payload(std::string_view json, const publication& wanted) {
     const auto check = store::check_json(json, store::json_depth_max);
     if (check) return;
@@ -327,7 +357,7 @@ void check_payload(std::string_view json, const publication& wanted) {
     throw problem(
         kind::unsupported_media_type,
         "a form is accepted only if its body is JSON, its only field is `payload` with a JSON "
-        "value, or it is one line like a=1&b=2 with percent-encoded names and some value: " +
+        "value, or it is one line like a=1&b=2 with percent-encoded names: " +
             fault +
             "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"
     );

@@ -10,6 +10,7 @@
 #include "store/engine.hpp"
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,8 +33,9 @@ struct publication {
     bool declares_utf8 = false;     // Content-Type has a charset, and only UTF-8 is accepted.
     std::optional<std::string> key; // Of each event that has none of its own; so is the next.
     bool is_snapshot = false;
-    bool wants_cloud_events = false; // ?cloudevents=true
-    std::string array_pointer;       // Where the array of body_kind::elements is in the body.
+    std::shared_ptr<const std::string> on_expiry; // Of each event that has none of its own.
+    bool wants_cloud_events = false;              // ?cloudevents=true
+    std::string array_pointer; // Where the array of body_kind::elements is in the body.
     head_condition condition;
     store::append_request request; // Without events until add_events().
     // The line of each event behind the first blank line of a batch.
@@ -112,6 +114,14 @@ private:
 
 /// Parses the value of `ttl`, which is a whole number of seconds from one second to one year.
 [[nodiscard]] std::chrono::seconds read_ttl(std::string_view text);
+
+/// Validates the payload that replaces a tombstone. `name` is its parameter or field, for errors.
+[[nodiscard]] std::shared_ptr<const std::string>
+read_on_expiry(std::string_view name, std::string_view json, const store::append_request& request);
+
+/// Gives the events of a whole body the parameter `on-expiry`. Each copy counts toward the limit of
+/// the body, which has `body_bytes` itself.
+void add_on_expiry(publication& wanted, std::size_t body_bytes, const settings& limits);
 
 /// Of a body whose content type says that it is JSON, or nothing.
 void check_payload(std::string_view json, const publication& wanted);

@@ -124,6 +124,7 @@ std::string_view read_envelope(
     std::optional<std::string_view> payload;
     std::optional<std::string_view> key;
     std::optional<std::string_view> snapshot;
+    std::optional<std::string_view> on_expiry;
     std::string_view stream;
     // More than an envelope can have, so a longer object has an unknown member among these.
     constexpr std::size_t members_max = 32;
@@ -136,6 +137,8 @@ std::string_view read_envelope(
             key = member.raw;
         else if (member.name == "isSnapshot")
             snapshot = member.raw;
+        else if (member.name == "onExpiry")
+            on_expiry = member.raw;
         else if (member.name == "streamId")
             stream = member.raw;
         else if (member.name == "deleted")
@@ -152,6 +155,7 @@ std::string_view read_envelope(
     check_value(*payload, store::json_depth_max, place);
     event.payload = *payload;
     if (key) event.key = key_of(*key, place);
+    if (on_expiry) event.on_expiry = std::make_shared<const std::string>(*on_expiry);
     if (snapshot) event.is_snapshot = flag_of(*snapshot, place);
     return stream;
 }
@@ -190,6 +194,8 @@ store::new_event event_of_line(
     store::new_event event({}, wanted.key, wanted.is_snapshot);
     if (wanted.body == body_kind::envelope_lines) {
         read_envelope(line, limits, place, event);
+        if (event.on_expiry && wanted.request.ttl.count() == 0)
+            throw place.fault(kind::invalid_parameter, "`onExpiry` requires the parameter `ttl`");
     } else {
         check_size(line, limits, place);
         check_value(line, store::json_depth_max, place);
@@ -283,6 +289,8 @@ std::optional<addressed_event> addressed_event_reader::next() {
                           "or remove indentation with jq -c");
     addressed_event found{.line = line_};
     found.stream = stream_id_of(read_envelope(line, limits_, place, found.event), place);
+    if (found.event.on_expiry)
+        throw place.fault("`onExpiry` requires `ttl`, so publish it to /streams/{name}/events");
     found.event.is_checked = true;
     return found;
 }

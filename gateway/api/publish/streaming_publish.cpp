@@ -5,6 +5,7 @@
 #include "api/exchange/credential.hpp"
 #include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
+#include "api/publish/abandonment.hpp"
 #include "api/publish/event_splitter.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/streaming_writer.hpp"
@@ -13,6 +14,7 @@
 
 #include <chrono>
 #include <exception>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -75,6 +77,7 @@ public:
           writer_(request, wanted.request) {
         // A log shipper repeats a refused batch forever, and each attempt stores its first lines.
         if (format != split_format::sse) splitter_.repair_text();
+        splitter_.divide_long_lines();
     }
 
     boost::asio::awaitable<void> run() {
@@ -92,8 +95,7 @@ public:
         co_await writer_.finish();
         // A retry that has no new events succeeds even if it comes too late.
         if (!wanted_.request.closes || writer_.stored().skipped < writer_.stored().count) co_return;
-        const auto info = co_await request_.read(&store::engine::info, wanted_.request.stream);
-        is_abandoned_ = info && info->bounds.is_abandoned;
+        is_abandoned_ = co_await is_abandoned(request_);
     }
 
     [[nodiscard]] net::response success() const {
@@ -203,12 +205,13 @@ private:
                 {"stream", wanted_.request.stream}
             );
         auto event = read_line(next->payload, next->line, wanted_, request_.shard.settings);
+        if (!event.on_expiry) event.on_expiry = wanted_.on_expiry;
         if (!next->key.empty()) event.key = std::move(next->key);
         if (wanted_.request.ttl.count() > 0 && !event.key)
             throw line_problem(
                 kind::invalid_parameter, next->line, "`ttl` requires a key; specify `key`"
             );
-        writer_.add(std::move(event), next->line);
+        writer_.add(std::move(event), next->line, next->is_partial);
         return true;
     }
 
@@ -245,14 +248,17 @@ answer_t publish_streaming(exchange& request) {
     streaming_publish publish(request, wanted, format);
     // The session would turn a thrown `shutting-down` into 425, which makes a proxy send the body
     // again. Errors are therefore returned as responses.
+    std::optional<problem> refusal;
     try {
         co_await publish.run();
         co_return publish.success();
     } catch (const problem& error) {
-        co_return publish.failure(error);
+        refusal = error;
     } catch (const store::error& error) {
-        co_return publish.failure(problem(error));
+        refusal.emplace(error);
     }
+    co_await explain_closed_stream(request, *refusal);
+    co_return publish.failure(*refusal);
 }
 
 } // namespace streamld::api

@@ -16,9 +16,12 @@ namespace {
 // an earlier attempt, so the size is not a setting and must never be reduced.
 constexpr std::size_t streamed_batch_bytes = std::size_t{128} * 1024;
 
+constexpr std::string_view partial_line_content_type = "application/vnd.streamld.partial-line+json";
+
 std::size_t buffered_bytes(const store::new_event& event) noexcept {
     constexpr std::size_t overhead_bytes = 128;
-    return overhead_bytes + event.payload.size() + (event.key ? event.key->size() : 0);
+    return overhead_bytes + event.payload.size() + (event.key ? event.key->size() : 0) +
+           (event.on_expiry ? event.on_expiry->size() : 0);
 }
 
 } // namespace
@@ -40,10 +43,11 @@ bool streaming_writer::is_full() const noexcept {
     return bytes_ >= streamed_batch_bytes;
 }
 
-void streaming_writer::add(store::new_event event, std::size_t line) {
+void streaming_writer::add(store::new_event event, std::size_t line, bool is_partial) {
     bytes_ += buffered_bytes(event);
     events_.push_back(std::move(event));
     lines_.push_back(line);
+    is_partial_.push_back(is_partial);
 }
 
 boost::asio::awaitable<void> streaming_writer::flush() {
@@ -87,6 +91,7 @@ store::append_request streaming_writer::make_batch(std::size_t count) const {
     batch.events.assign(events_.begin(), events_.begin() + static_cast<std::ptrdiff_t>(count));
     batch.idempotency_key = batch_key();
     batch.closes = false;
+    if (count > 0 && is_partial_.front()) batch.content_type = partial_line_content_type;
     return batch;
 }
 
@@ -119,7 +124,12 @@ boost::asio::awaitable<void> streaming_writer::store_valid_events() {
     // The request itself was counted for its first batch.
     while (stored_.count > stored_.skipped && !try_meter_publish(request_))
         co_await pause();
-    const std::size_t count = std::min(events_.size(), request_.shard.settings.batch_events_max);
+    // The events of a batch have one content type.
+    const auto end = std::find(is_partial_.begin(), is_partial_.end(), !is_partial_.front());
+    const std::size_t count = std::min(
+        static_cast<std::size_t>(end - is_partial_.begin()),
+        request_.shard.settings.batch_events_max
+    );
     auto batch = make_batch(count);
     schema_verdict verdict;
     admission_.validate(batch, std::span(lines_).first(count), verdict);
@@ -175,6 +185,7 @@ void streaming_writer::mark_stored(store::offset_t first, store::offset_t last, 
         bytes_ -= buffered_bytes(event);
     events_.erase(events_.begin(), events_.begin() + count);
     lines_.erase(lines_.begin(), lines_.begin() + count);
+    is_partial_.erase(is_partial_.begin(), is_partial_.begin() + count);
 }
 
 } // namespace streamld::api

@@ -43,7 +43,8 @@ public:
     /// The size of the events that flush() will store.
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
-    void add(store::new_event event, std::size_t line);
+    /// `is_partial` means that the line continues in the next event.
+    void add(store::new_event event, std::size_t line, bool is_partial);
 
     /// Stores or skips the added events. It keeps those that are only part of an earlier batch.
     boost::asio::awaitable<void> flush();
@@ -68,6 +69,7 @@ private:
     store::append_request options_;
     std::vector<store::new_event> events_;
     std::vector<std::size_t> lines_; // The line number of each of events_.
+    std::vector<bool> is_partial_;   // The same for each of events_.
     std::size_t bytes_ = 0;
     bool may_be_retry_;
     std::optional<store::recorded_publish> earlier_; // The stored batch that comes next.

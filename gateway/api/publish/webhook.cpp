@@ -123,6 +123,11 @@ bool name_delivery(
 void require_permissions(const auth::webhook_secret& signer, const store::append_request& append) {
     if (append.closes && !signer.may_close) refuse_permission("close");
     for (const auto& event : append.events) {
+        // The signature does not cover the URL.
+        if (event.on_expiry)
+            throw problem(
+                kind::forbidden, "a signed webhook may only append its body; omit `on-expiry`"
+            );
         if (event.is_snapshot && !signer.may_snapshot) refuse_permission("snapshot");
         const auto type = store::as_published(append.content_type, event.payload).content_type;
         if (type == store::tombstone_content_type && !signer.may_tombstone)

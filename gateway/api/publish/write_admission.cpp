@@ -14,8 +14,8 @@ namespace streamld::api {
 
 namespace {
 
-void check_ttl(const store::append_request& request) {
-    if (request.ttl.count() == 0) return;
+[[gnu::noinline]] void
+check_ttl(const store::append_request& request, std::size_t payload_bytes_max) {
     if (request.content_type == store::tombstone_content_type)
         throw problem(kind::invalid_parameter, "a tombstone cannot expire; omit `ttl`");
     if (request.closes)
@@ -25,6 +25,13 @@ void check_ttl(const store::append_request& request) {
             kind::invalid_parameter,
             "`ttl` requires a key for every event; set a key, or publish without a ttl"
         );
+    for (const store::new_event& event : request.events)
+        if (event.on_expiry && event.on_expiry->size() > payload_bytes_max)
+            throw problem(
+                kind::payload_too_large,
+                "the payload for the expiry exceeds the limit of " +
+                    std::to_string(payload_bytes_max) + " bytes"
+            );
 }
 
 /// The keys of an object can be data, so the log shows only the names that the schema contains.
@@ -93,7 +100,7 @@ void write_admission::validate(
     std::span<const std::size_t> last_lines,
     schema_verdict& verdict
 ) const {
-    check_ttl(publish);
+    if (publish.ttl.count() > 0) check_ttl(publish, shard_.settings.payload_bytes_max);
     schemas::schema_registry& registry = shard_.shared.schema_rules;
     const auto schema = registry.may_have_any() ? registry.schema_for(publish.stream) : nullptr;
     if (schema == verdict.schema) return;

@@ -32,6 +32,7 @@ constexpr std::string_view publish_members[] = {
     "idempotencyKey",
     "close",
     "ttl",
+    "onExpiry",
     "untilDisconnect",
     "tombstone"};
 constexpr std::string_view offset_members[] = {
@@ -312,6 +313,9 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     store::append_request request;
     request.stream = stream(names);
     if (const auto ttl = find("ttl")) request.ttl = read_ttl(*ttl);
+    const auto on_expiry = find("onExpiry");
+    const auto expiry_payload =
+        on_expiry ? read_on_expiry("onExpiry", *on_expiry, request) : nullptr;
     if (const auto flag = find("close")) request.closes = read_flag("close", *flag);
     if (const auto token = optional_text("idempotencyKey"))
         request.idempotency_key = read_idempotency_key(*token);
@@ -326,6 +330,7 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
                            find("isSnapshot") || find("contentType");
     if (!has_event) return request;
     request.events.push_back(event(payload_bytes_max));
+    request.events.back().on_expiry = expiry_payload;
     if (auto type = optional_text("contentType")) request.content_type = json_content_type(*type);
     return request;
 }

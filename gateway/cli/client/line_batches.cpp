@@ -59,7 +59,8 @@ void line_batches::extend(std::size_t size, input_lines::clock::time_point deadl
             return;
         }
         const std::string& line = input_[unsent_].text;
-        const bool is_single = rules_.is_envelope && single_event_in(line).has_value();
+        const bool is_single = rules_.is_envelope ? single_event_in(line).has_value()
+                                                  : rules_.is_text && line.size() > batch_bytes_max;
         if (!is_single || sent_ + unsent_ == 0) {
             ++unsent_;
             bytes_ += line.size() + 1;

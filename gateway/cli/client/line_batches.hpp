@@ -18,6 +18,7 @@ struct batch_rules {
     std::size_t events_max = 1;
     bool is_repeatable = false; // If not, a request takes all lines that have arrived.
     bool is_envelope = false;   // An envelope that a batch cannot carry is sent alone.
+    bool is_text = false;       // So is a line that the gateway may have to divide.
 };
 
 /// The next request always starts at the front of the input's queue.

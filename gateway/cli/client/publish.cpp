@@ -47,6 +47,7 @@ constexpr std::string_view publish_help =
     "  --key KEY              set the key of the events; readers can filter by key\n"
     "  --ttl DURATION         delete the key after this time, such as 30s, unless it is\n"
     "                         published again\n"
+    "  --on-expiry JSON       with --ttl, publish this payload instead of deleting the key\n"
     "  --snapshot             mark the event as a snapshot, which summarizes earlier events\n"
     "  --type TYPE            content type of the payload (default: application/json)\n"
     "  --if-match N           publish only if the stream's head (its newest sequence number)\n"
@@ -78,6 +79,9 @@ publish_wish read_wish(const invocation& call) {
     wish.idempotency_key = call.text("idempotency-key");
     wish.expected_head = call.number("if-match");
     wish.ttl_seconds = read_ttl_option(call);
+    wish.on_expiry = call.text("on-expiry");
+    if (!wish.on_expiry.empty() && !wish.ttl_seconds)
+        throw usage_error("--on-expiry requires --ttl, the time after which it is published");
     wish.is_snapshot = call.has("snapshot");
     wish.closes = call.has("close");
     return wish;
@@ -167,7 +171,7 @@ command publish_command() {
         .synopsis = "STREAM [JSON...]",
         .summary = "publish events from arguments or standard input",
         .help = std::string(publish_help),
-        .options = {"batch", "key", "ttl", "type", "if-match", "idempotency-key"},
+        .options = {"batch", "key", "ttl", "on-expiry", "type", "if-match", "idempotency-key"},
         .flags = {"ndjson", "lines", "sse", "envelope", "snapshot", "close", "json"},
         .operands_min = 1,
         .operands_max = std::numeric_limits<std::size_t>::max(),

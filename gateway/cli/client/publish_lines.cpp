@@ -9,6 +9,7 @@
 #include "cli/common/progress_line.hpp"
 #include "cli/common/stop_signal.hpp"
 #include "cli/common/target_options.hpp"
+#include "encoding/json_members.hpp"
 
 #include <charconv>
 #include <iostream>
@@ -60,7 +61,8 @@ batch_rules batch_rules_of(const invocation& call) {
     return {
         .events_max = static_cast<std::size_t>(events),
         .is_repeatable = is_file || !call.text("idempotency-key").empty(),
-        .is_envelope = call.has("envelope") || call.has("sse")};
+        .is_envelope = call.has("envelope") || call.has("sse"),
+        .is_text = call.has("lines")};
 }
 
 api::split_format input_format_of(const invocation& call) {
@@ -162,7 +164,12 @@ private:
             body.append(input_[i].text).push_back('\n');
         const std::string_view type =
             rules_.is_envelope ? "application/x-ndjson; profile=envelope" : "application/x-ndjson";
-        return to_.publish_lines(std::move(body), type, part);
+        try {
+            return to_.publish_lines(std::move(body), type, part);
+        } catch (const refusal& fault) {
+            if (!rules_.is_text || count > 1 || fault.slug() != "payload-too-large") throw;
+            return to_.publish_text(string_value(input_[0].text).value(), part);
+        }
     }
 
     /// Names the line by its number in the input. The gateway counts within the request.

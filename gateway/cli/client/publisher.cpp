@@ -59,19 +59,27 @@ publisher::publish_lines(std::string lines, std::string_view content_type, std::
     return publish({std::move(lines), std::string{content_type}}, part, false);
 }
 
+published_range publisher::publish_text(std::string line, std::string_view part) {
+    // The gateway removes one CR, and the line may end with another.
+    return publish({std::move(line) + "\r\n", "text/plain"}, part, false, "line");
+}
+
 published_range publisher::close(std::string_view part) {
     return publish({}, part, true);
 }
 
-published_range publisher::publish(single_event body, std::string_view part, bool closes) {
-    query_parameters query{{"close", closes ? "true" : ""}};
+published_range
+publisher::publish(single_event body, std::string_view part, bool closes, std::string_view each) {
+    query_parameters query{{"close", closes ? "true" : ""}, {"each", std::string(each)}};
     if (body.is_tombstone || !body.payload.empty())
         query.emplace_back("key", body.key.empty() ? wish_.key : body.key);
     if (body.is_tombstone) query.emplace_back("tombstone", "true");
     if (!body.payload.empty() && (body.is_snapshot || wish_.is_snapshot))
         query.emplace_back("snapshot", "true");
-    if (wish_.ttl_seconds && !body.is_tombstone && !body.payload.empty())
+    if (wish_.ttl_seconds && !body.is_tombstone && !body.payload.empty()) {
         query.emplace_back("ttl", std::to_string(*wish_.ttl_seconds));
+        query.emplace_back("on-expiry", wish_.on_expiry);
+    }
     if (body.content_type.empty()) body.content_type = store::default_content_type;
     if (lower_case(body.content_type).starts_with("text/event-stream"))
         query.emplace_back("each", "body");

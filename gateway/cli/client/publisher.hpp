@@ -20,6 +20,7 @@ struct publish_wish {
     std::string idempotency_key;               // Empty: a new one.
     std::optional<std::int64_t> expected_head; // Only if the stream's newest event is this.
     std::optional<std::int64_t> ttl_seconds;   // The keys expire after this time.
+    std::string on_expiry;                     // JSON that they then get, unless it is empty.
     bool is_snapshot = false;
     bool closes = false; // The last event, or close(), ends the stream.
 };
@@ -49,11 +50,15 @@ public:
     published_range
     publish_lines(std::string lines, std::string_view content_type, std::string_view part);
 
+    /// A line of text, which the gateway divides if it is too long for one event.
+    published_range publish_text(std::string line, std::string_view part);
+
     /// Ends the stream without another event. The answer has no number of one.
     published_range close(std::string_view part);
 
 private:
-    published_range publish(single_event body, std::string_view part, bool closes);
+    published_range
+    publish(single_event body, std::string_view part, bool closes, std::string_view each = {});
 
     http_client::connection gateway_;
     publish_wish wish_;

@@ -1,5 +1,6 @@
 #include "store/postgres/admin/carrier.hpp"
 
+#include "store/common/expiry_batch.hpp"
 #include "store/common/refusals.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/options.hpp"
@@ -97,9 +98,9 @@ SELECT * FROM unnest($1::bigint[], $2::text[], $3::text[])
 ON CONFLICT (stream_id, name) DO UPDATE SET value = excluded.value WHERE a.value <> excluded.value)";
 
 constexpr const char* upsert_expiries = R"(
-INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at)
-SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::bigint[])
-ON CONFLICT (stream_id, key) DO UPDATE SET sequence = excluded.sequence, expires_at = excluded.expires_at, owner = NULL)";
+INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at, owner)
+SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::bigint[], $5::text[])
+ON CONFLICT (stream_id, key) DO UPDATE SET sequence = excluded.sequence, expires_at = excluded.expires_at, owner = excluded.owner)";
 
 constexpr const char* upsert_pattern_consumers = R"(
 INSERT INTO streamld.pattern_consumer (pattern, name, position)
@@ -204,8 +205,10 @@ private:
             keys_.add_row(id, key.key, bytea{key.fingerprint}, key.first, key.last, key.created_at);
         for (const auto& [name, value] : piece.attributes)
             attributes_.add_row(id, name, value);
-        for (const auto& [key, offset, expires_at] : piece.expiries)
-            expiries_.add_row(id, key, offset, expires_at);
+        for (const auto& [key, offset, expires_at, payload] : piece.expiries) {
+            const std::string owner = payload.empty() ? "" : owner_with_payload(0, payload);
+            expiries_.add_row(id, key, offset, expires_at, null_if(owner, ""));
+        }
     }
 
     column_arrays<int8, text, int8> epochs_;
@@ -217,7 +220,7 @@ private:
     column_arrays<int8, text, int8> consumers_;
     column_arrays<int8, text, bytea, int8, int8, int8> keys_;
     column_arrays<int8, text, text> attributes_;
-    column_arrays<int8, text, int8, int8> expiries_;
+    column_arrays<int8, text, int8, int8, text> expiries_;
     std::vector<std::string> abandoned_;
 };
 

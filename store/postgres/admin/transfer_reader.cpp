@@ -63,7 +63,9 @@ constexpr auto table_definitions = std::to_array<table_definition>({
     {"attributes", "attribute.name", "* FROM streamld.attribute"},
     {"attributes", "", "0 AS stream_id, '' AS name, '' AS value WHERE false"},
     {"expiries", "stream_head.floor", "* FROM streamld.key_expiry"},
-    {"expiries", "", "0 AS stream_id, '' AS key, 0 AS sequence, 0 AS expires_at WHERE false"},
+    {"expiries",
+     "",
+     "0 AS stream_id, '' AS key, 0 AS sequence, 0 AS expires_at, '' AS owner WHERE false"},
     {"pattern_consumers", "stream_head.floor", "* FROM streamld.pattern_consumer"},
     {"pattern_consumers", "", "'' AS pattern, '' AS name, '' AS position WHERE false"},
     {"rules",
@@ -190,7 +192,7 @@ WHERE ($1 = '' OR starts_with(i.name, $1)) AND a.name NOT IN ('streamld.mirrored
 ORDER BY 1, 2)";
     case export_table::expiries:
         return R"(
-SELECT i.name, x.key, x.sequence, x.expires_at
+SELECT i.name, x.key, x.sequence, x.expires_at, coalesce(substr(x.owner, nullif(strpos(x.owner, ' '), 0) + 1), '')
 FROM streamld.stream_identity AS i
 JOIN expiries AS x ON x.stream_id = i.id
 JOIN heads AS h ON h.stream_id = i.id AND NOT h.is_closed

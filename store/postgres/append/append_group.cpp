@@ -174,7 +174,8 @@ stored AS MATERIALIZED (
     WHERE status = 0 AND run IN (SELECT run FROM expiring)
 ), saved AS (
     INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at, owner)
-    SELECT DISTINCT ON (id, key) id, key, first + place AS sequence, created_at_ms + ttl, nullif(owner, 0)
+    SELECT DISTINCT ON (id, key) id, key, first + place AS sequence, created_at_ms + ttl,
+        coalesce(created_at_ms || ' ' || on_expiry, nullif(owner, 0)::text)
     FROM expiring
     JOIN stored USING (run)
     ORDER BY id, key, sequence DESC
@@ -186,7 +187,14 @@ TABLE appended)";
 query with_expiries(query call, const std::vector<const checked_append*>& group) {
     if (!has_expiring_keys(group)) return call;
 
-    column_arrays<std::int64_t, std::int64_t, std::string_view, std::int64_t, std::int64_t> keys;
+    column_arrays<
+        std::int64_t,
+        std::int64_t,
+        std::string_view,
+        std::int64_t,
+        std::int64_t,
+        std::string_view>
+        keys;
     std::int64_t run_number = 0;
     for (const publish_run& run : runs_in(group)) {
         ++run_number;
@@ -195,7 +203,12 @@ query with_expiries(query call, const std::vector<const checked_append*>& group)
             const append_request& request = group[member]->request;
             const std::int64_t ttl = request.ttl.count();
             for (const new_event& event : request.events) {
-                if (ttl > 0) keys.add_row(run_number, place, *event.key, ttl, request.lease_owner);
+                std::optional<std::string_view> on_expiry;
+                if (event.on_expiry) on_expiry = *event.on_expiry;
+                if (ttl > 0)
+                    keys.add_row(
+                        run_number, place, *event.key, ttl, request.lease_owner, on_expiry
+                    );
                 ++place;
             }
         }
@@ -206,8 +219,8 @@ query with_expiries(query call, const std::vector<const checked_append*>& group)
         arrays += (arrays.empty() ? "$" : ", $") + std::to_string(call.parameters().size());
     }
     call.set_sql(
-        "WITH expiring (run, place, key, ttl, owner) AS (SELECT * FROM unnest(" + arrays +
-        ")), appended AS MATERIALIZED (" + call.sql() + ")," + save_expiries
+        "WITH expiring (run, place, key, ttl, owner, on_expiry) AS (SELECT * FROM unnest(" +
+        arrays + ")), appended AS MATERIALIZED (" + call.sql() + ")," + save_expiries
     );
     return call;
 }

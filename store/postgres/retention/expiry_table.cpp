@@ -24,19 +24,6 @@ FROM streamld.lock_or_create($1)
 ON CONFLICT (stream_id, key) DO UPDATE
 SET expires_at = excluded.expires_at, owner = excluded.owner)";
 
-// The choice is random, so that a stream that stays locked does not block the others.
-constexpr const char* pick_due_stream = R"(
-SELECT name
-FROM (
-    SELECT (SELECT name FROM streamld.stream_identity WHERE id = stream_id)
-    FROM streamld.key_expiry
-    WHERE expires_at <= (date_part('epoch', now()) * 1000)::bigint AND NOT current_setting('transaction_read_only')::boolean
-    ORDER BY expires_at
-    LIMIT 1000
-) AS due
-ORDER BY random()
-LIMIT 1)";
-
 } // namespace expiry_sql
 
 /// Publishes the result of take_due_expiries.sql, and commits.
@@ -44,14 +31,19 @@ awaitable<expiry_outcome>
 commit_expired(connection& db, const commit_hooks& hooks, const result& due, deadline_t deadline) {
     expiry_batch batch;
     batch.outcome.processed = static_cast<std::size_t>(due.rows());
-    for (const auto& [stream, key, applies] : due.all<std::string, std::string_view, bool>())
-        if (applies) batch.add(stream, key);
+    std::size_t bytes = 0;
+    for (const auto& [stream, key, owner, applies] :
+         due.all<std::string, std::string_view, std::string_view, bool>()) {
+        bytes += owner.size();
+        if (applies) batch.add(stream, key, owner);
+    }
+    batch.outcome.has_more = bytes >= expiry_batch_bytes;
 
     std::vector<const checked_append*> group;
     std::vector<std::string> closed;
-    for (const auto& [stream, publish] : batch.publishes) {
+    for (const auto& [place, publish] : batch.publishes) {
         group.push_back(&publish);
-        if (publish.request.closes) closed.push_back(stream);
+        if (publish.request.closes) closed.push_back(place.first);
     }
     std::vector<query> pipeline;
     if (!group.empty()) pipeline.push_back(append_query(group, std::chrono::milliseconds(0)));
@@ -88,8 +80,10 @@ query superseded_expiries_query(const column_arrays<offset_t, bool>& trims) {
 }
 
 awaitable<expiry_outcome>
-expire_due(connection& db, const commit_hooks& hooks, std::size_t limit, deadline_t deadline) {
-    query pick(expiry_sql::pick_due_stream);
+expire_due(connection& db, const commit_hooks& hooks, expiry_request request, deadline_t deadline) {
+    std::optional<std::int64_t> since_outage;
+    if (request.since_outage) since_outage = request.since_outage->count();
+    query pick(query_file("retention/pick_due_stream"), since_outage);
     const result picked = co_await ask_with_index_plans(db, std::move(pick), deadline);
     const auto stream = picked.first<std::string>();
     if (!stream) co_return expiry_outcome();
@@ -98,11 +92,19 @@ expire_due(connection& db, const commit_hooks& hooks, std::size_t limit, deadlin
     // for only the first one cannot deadlock.
     std::vector<query> pipeline = await_stream_queries(*stream, std::chrono::milliseconds(200));
     pipeline.emplace(pipeline.begin(), begin_sql);
-    pipeline.emplace_back(query_file("retention/lock_due_streams"), limit);
+    pipeline.emplace_back(query_file("retention/lock_due_streams"), since_outage, request.limit);
     const std::vector<result> locked = co_await db.exchange(std::move(pipeline), deadline);
-    query take(query_file("retention/take_due_expiries"), locked.back().one<std::string>(), limit);
+    query take(
+        query_file("retention/take_due_expiries"),
+        since_outage,
+        locked.back().one<std::string>(),
+        request.limit,
+        expiry_batch_bytes
+    );
     const result due = co_await ask(db, std::move(take), deadline);
-    co_return co_await commit_expired(db, hooks, due, deadline);
+    auto outcome = co_await commit_expired(db, hooks, due, deadline);
+    outcome.has_more |= outcome.processed == request.limit;
+    co_return outcome;
 }
 
 } // namespace streamld::store::postgres

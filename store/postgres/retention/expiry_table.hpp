@@ -15,6 +15,6 @@ namespace streamld::store::postgres {
 [[nodiscard]] query superseded_expiries_query(const column_arrays<offset_t, bool>& trims);
 
 boost::asio::awaitable<expiry_outcome>
-expire_due(connection& db, const commit_hooks& hooks, std::size_t limit, deadline_t deadline);
+expire_due(connection& db, const commit_hooks& hooks, expiry_request request, deadline_t deadline);
 
 } // namespace streamld::store::postgres

@@ -1,19 +1,24 @@
--- Deletes at most $2 due expiries of the streams $1, and returns the stream, the key, and whether the expiry applies. It
--- must start after the streams are locked, so that it sees all events. A write would promote a mirror's copy, which gets
--- its tombstones and its end from upstream.
-PREPARE take_due_expiries (text, bigint) AS
-WITH due AS (
+-- Deletes at most $3 due expiries of the streams $2, up to the one whose payload reaches $4 bytes in total. Returns the
+-- stream, the key, the owner, and whether the expiry applies. It must start after the streams are locked, so that it sees
+-- all events. A write would promote a mirror's copy, which gets its tombstones and its end from upstream.
+PREPARE take_due_expiries (bigint, text, bigint, bigint) AS
+WITH locked AS (
+    SELECT ctid, expires_at, coalesce(octet_length(owner), 0) AS bytes
+    FROM streamld.key_expiry AS x
+    WHERE stream_id = ANY ($2::bigint[]) AND
+\ir is_due_expiry.sql
+    ORDER BY expires_at
+    LIMIT $3
+    FOR UPDATE SKIP LOCKED
+), due AS (
     DELETE FROM streamld.key_expiry
     WHERE ctid = ANY (ARRAY(
         SELECT ctid
-        FROM streamld.key_expiry
-        WHERE expires_at <= (date_part('epoch', now()) * 1000)::bigint AND stream_id = ANY ($1::bigint[])
-        ORDER BY expires_at
-        LIMIT $2
-        FOR UPDATE SKIP LOCKED))
+        FROM (SELECT ctid, sum(bytes) OVER (ORDER BY expires_at ROWS UNBOUNDED PRECEDING) - bytes AS before FROM locked) AS summed
+        WHERE before < $4))
     RETURNING *
 )
-SELECT s.name, due.key, NOT s.is_closed AND NOT streamld.is_superseded(s.id, due.key, due.sequence, s.head)
+SELECT s.name, due.key, coalesce(due.owner, ''), NOT s.is_closed AND NOT streamld.is_superseded(s.id, due.key, due.sequence, s.head)
     AND NOT EXISTS (SELECT 1 FROM streamld.attribute WHERE stream_id = s.id AND name = 'streamld.mirrored')
 FROM due
 LEFT JOIN LATERAL (

@@ -133,7 +133,8 @@ CREATE INDEX deleted_stream_changed ON streamld.deleted_stream (changed);
 CREATE INDEX deleted_stream_id ON streamld.deleted_stream (stream_id);
 
 -- When a key gets a tombstone, unless it has an event after `sequence`. The key '' closes the stream instead. expires_at
--- is in milliseconds, and the owner of a lease can change it.
+-- is in milliseconds, and the owner of a lease can change it. `owner` can also have a payload that replaces the
+-- tombstone; see store/common/expiry_batch.hpp.
 CREATE TABLE streamld.key_expiry (
     stream_id bigint NOT NULL,
     key text COLLATE "C" NOT NULL,

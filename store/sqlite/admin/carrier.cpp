@@ -1,5 +1,6 @@
 #include "store/sqlite/admin/carrier.hpp"
 
+#include "store/common/expiry_batch.hpp"
 #include "store/common/refusals.hpp"
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/admin/transfer_reader.hpp"
@@ -185,8 +186,10 @@ private:
         for (const auto& [key, fingerprint, first, last, created_at] : piece.idempotency_keys)
             db_->run(insert_key, row.id, key, blob{fingerprint}, first, last, created_at);
         save_attributes(*db_, row.id, piece.attributes);
-        for (const auto& [key, offset, expires_at] : piece.expiries)
-            save_expiry(*db_, {row.id, key, offset, expires_at});
+        for (const auto& [key, offset, expires_at, payload] : piece.expiries) {
+            const std::string owner = payload.empty() ? "0" : owner_with_payload(0, payload);
+            save_expiry(*db_, {row.id, key, offset, expires_at, owner});
+        }
     }
 
     std::unique_ptr<connection> db_;

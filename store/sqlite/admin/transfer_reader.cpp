@@ -76,7 +76,7 @@ std::string select_exported(connection& db, export_table table) {
             ORDER BY 1, 2)";
     case export_table::expiries:
         return R"(
-            SELECT s.name, x.key, x.sequence, x.expires_at
+            SELECT s.name, x.key, x.sequence, x.expires_at, coalesce(substr(x.owner, nullif(instr(x.owner, ' '), 0) + 1), '')
             FROM streamld_stream AS s
             CROSS JOIN streamld_key_expiry AS x ON x.stream = s.id
             WHERE s.name >= ?1 AND s.name < ?2 AND NOT s.is_closed

@@ -1,6 +1,7 @@
 #include "store/sqlite/append/publish.hpp"
 
 #include "store/common/copy_marks.hpp"
+#include "store/common/expiry_batch.hpp"
 #include "store/common/fingerprint.hpp"
 #include "store/common/refusals.hpp"
 #include "store/sqlite/read/event_table.hpp"
@@ -59,11 +60,12 @@ void promote(write_transaction& tx, cached_stream& stream) {
 void schedule_expiry(
     write_transaction& tx, const cached_stream& stream, const append_request& request
 ) {
-    expiry_row row{
-        stream.row.id, {}, stream.head(), tx.now_ms() + request.ttl.count(), request.lease_owner};
+    expiry_row row{stream.row.id, {}, stream.head(), tx.now_ms() + request.ttl.count()};
     for (const new_event& event : request.events) {
         row.key = event.key.value();
         ++row.offset;
+        row.owner = event.on_expiry ? owner_with_payload(tx.now_ms(), *event.on_expiry)
+                                    : std::to_string(request.lease_owner);
         save_expiry(tx.database(), row);
     }
 }
@@ -136,7 +138,7 @@ amend_stream(write_transaction& tx, const checked_append& publish, const amend_r
 void save_expiry(connection& db, const expiry_row& row) {
     constexpr const char* sql = R"(
         INSERT OR REPLACE INTO streamld_key_expiry (stream, key, sequence, expires_at, owner)
-        VALUES (?1, ?2, ?3, ?4, nullif(?5, 0)))";
+        VALUES (?1, ?2, ?3, ?4, nullif(?5, '0')))";
     db.run(sql, row.stream_id, row.key, row.offset, row.expires_at, row.owner);
 }
 

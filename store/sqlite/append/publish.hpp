@@ -20,7 +20,7 @@ struct expiry_row {
     std::string key; // Empty for the stream itself.
     offset_t offset = 0;
     std::int64_t expires_at = 0;
-    std::int64_t owner = 0;
+    std::string owner = "0"; // See store/common/expiry_batch.hpp. 0 stands for none.
 };
 
 void save_expiry(connection& db, const expiry_row& row);

@@ -13,9 +13,30 @@ namespace {
 
 struct due_expiry {
     std::string stream; // Empty if the stream has been deleted.
-    std::string key;
     offset_t offset = 0;
+    std::string owner;
 };
+
+// ?1 is the time, and ?2 is expiry_request::since_outage or NULL.
+constexpr const char* select_due_expiries = R"(
+    SELECT stream, key
+    FROM streamld_key_expiry AS x
+    WHERE expires_at <= ?1 AND CASE
+        WHEN ?2 IS NULL THEN 1
+        WHEN key = '' THEN NOT EXISTS (SELECT 1 FROM streamld_stream WHERE id = x.stream AND created_at < (?1 - ?2) / 1000)
+        ELSE (instr(owner, ' ') AND CAST(owner AS INTEGER) < ?1 - 2 * ?2) IS NOT 1
+    END
+    ORDER BY expires_at
+    LIMIT ?3)";
+
+std::vector<std::tuple<std::int64_t, std::string>>
+find_due_expiries(connection& db, std::int64_t now, const expiry_request& request) {
+    std::optional<std::int64_t> since_outage;
+    if (request.since_outage) since_outage = request.since_outage->count();
+    return db.all<std::tuple<std::int64_t, std::string>>(
+        select_due_expiries, now, since_outage, request.limit
+    );
+}
 
 // A write would promote a mirror's copy, which gets its tombstones and its end from upstream.
 cached_stream* find_expirable(write_transaction& tx, const std::string& name) {
@@ -26,9 +47,9 @@ cached_stream* find_expirable(write_transaction& tx, const std::string& name) {
 
 expiry_outcome publish_expired(write_transaction& tx, expiry_batch batch) {
     const expiry_batch& kept = tx.keep(std::move(batch));
-    for (const auto& [name, publish] : kept.publishes) {
+    for (const auto& [place, publish] : kept.publishes) {
         append_events(tx, publish);
-        if (publish.request.closes) mark_abandoned(tx.database(), tx.existing(name).row);
+        if (publish.request.closes) mark_abandoned(tx.database(), tx.existing(place.first).row);
     }
     return kept.outcome;
 }
@@ -39,7 +60,10 @@ void lease_stream(write_transaction& tx, const lease_request& request) {
     const cached_stream* const found = tx.streams().find(request.stream);
     const std::int64_t id =
         (found == nullptr ? tx.streams().create(request.stream) : *found).row.id;
-    save_expiry(tx.database(), {id, {}, 0, tx.now_ms() + request.remaining.count(), request.owner});
+    save_expiry(
+        tx.database(),
+        {id, {}, 0, tx.now_ms() + request.remaining.count(), std::to_string(request.owner)}
+    );
 }
 
 void renew_leases(write_transaction& tx, const std::vector<lease_request>& requests) {
@@ -54,25 +78,29 @@ void renew_leases(write_transaction& tx, const std::vector<lease_request>& reque
         );
 }
 
-expiry_outcome expire_due(write_transaction& tx, std::size_t limit) {
-    constexpr const char* sql = R"(
+expiry_outcome expire_due(write_transaction& tx, const expiry_request& request) {
+    constexpr const char* take = R"(
         DELETE FROM streamld_key_expiry
-        WHERE (stream, key) IN (
-            SELECT stream, key FROM streamld_key_expiry WHERE expires_at <= ?1 ORDER BY expires_at LIMIT ?2)
-        RETURNING (SELECT name FROM streamld_stream WHERE id = stream), key, sequence)";
+        WHERE stream = ?1 AND key = ?2
+        RETURNING (SELECT name FROM streamld_stream WHERE id = stream), sequence, owner)";
+    connection& db = tx.database();
     expiry_batch batch;
-    for (const due_expiry& due : tx.database().all<due_expiry>(sql, tx.now_ms(), limit)) {
+    std::size_t bytes = 0;
+    for (const auto& [id, key] : find_due_expiries(db, tx.now_ms(), request)) {
+        if (bytes >= expiry_batch_bytes) break;
+        const due_expiry due = db.all<due_expiry>(take, id, key).at(0);
         ++batch.outcome.processed;
+        bytes += due.owner.size();
         cached_stream* const stream = find_expirable(tx, due.stream);
         if (stream == nullptr) continue;
         tx.streams().merge(*stream);
         const stream_row& row = stream->row;
-        if (due.key.empty() ||
-            !newest_of_key(
-                tx.database(), due.key, row.event_id(due.offset), row.event_id(stream->head())
-            ))
-            batch.add(due.stream, due.key);
+        if (key.empty() ||
+            !newest_of_key(db, key, row.event_id(due.offset), row.event_id(stream->head())))
+            batch.add(due.stream, key, due.owner);
     }
+    batch.outcome.has_more =
+        batch.outcome.processed == request.limit || bytes >= expiry_batch_bytes;
     return publish_expired(tx, std::move(batch));
 }
 
@@ -87,10 +115,10 @@ bool abandon_stream(write_transaction& tx, const stream_info& expected) {
     return true;
 }
 
-bool has_due_expiry(connection& db) {
+bool has_due_expiry(connection& db, const expiry_request& request) {
     const std::int64_t now =
         std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-    return db.integer("SELECT 1 FROM streamld_key_expiry WHERE expires_at <= ?1", now).has_value();
+    return !find_due_expiries(db, now, {1, request.since_outage}).empty();
 }
 
 void delete_superseded_expiries(

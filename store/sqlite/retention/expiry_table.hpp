@@ -8,8 +8,8 @@ namespace streamld::store::sqlite {
 
 void lease_stream(write_transaction& tx, const lease_request& request);
 void renew_leases(write_transaction& tx, const std::vector<lease_request>& requests);
-[[nodiscard]] bool has_due_expiry(connection& db);
-expiry_outcome expire_due(write_transaction& tx, std::size_t limit);
+[[nodiscard]] bool has_due_expiry(connection& db, const expiry_request& request);
+expiry_outcome expire_due(write_transaction& tx, const expiry_request& request);
 bool abandon_stream(write_transaction& tx, const stream_info& expected);
 
 /// Must precede a trim, which can remove the newer event that has cancelled an expiry.

@@ -180,7 +180,8 @@ CREATE TABLE streamld_schema_rule (
 ) WITHOUT ROWID;
 
 -- When a key gets a tombstone, unless it has an event after `sequence`. The key '' closes the stream instead. expires_at
--- is in milliseconds since 1970, and the owner of a lease can change it.
+-- is in milliseconds since 1970, and the owner of a lease can change it. `owner` can also have a payload that replaces
+-- the tombstone; see store/common/expiry_batch.hpp.
 CREATE TABLE streamld_key_expiry (
     stream INTEGER NOT NULL,
     key TEXT NOT NULL COLLATE BINARY,

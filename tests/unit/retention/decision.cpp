@@ -25,6 +25,16 @@ BOOST_AUTO_TEST_CASE(a_rule_without_limits_keeps_all_for_ever) {
     BOOST_TEST(at(900'000).next_at == never);
 }
 
+BOOST_AUTO_TEST_CASE(only_a_stream_from_before_an_outage_stays_open_for_the_grace_period) {
+    rule.close_after = 10;
+    found.grace = {300'000, 330'000};
+    BOOST_TEST(!at(329'999).closes);
+    BOOST_TEST(at(329'999).next_at == 330'000);
+    BOOST_TEST(at(330'000).closes);
+    found.grace = {100'000, 330'000};
+    BOOST_TEST(at(211'000).closes);
+}
+
 BOOST_AUTO_TEST_CASE(the_strictest_limit_decides) {
     rule.count = 40;
     BOOST_TEST(!at(300'000).removes());

@@ -60,7 +60,7 @@ export interface CollectionOptions extends TableOptions {
 export type ChangeOptions = Pick<PublishOptions, "signal">;
 
 /** Options of `set`. */
-export type SetOptions = Pick<PublishOptions, "signal" | "ttl" | "untilDisconnect">;
+export type SetOptions = Pick<PublishOptions, "signal" | "ttl" | "onExpiry" | "untilDisconnect">;
 
 /** Options of `set` and `remove` for a captured table. */
 export interface WriteOptions extends ChangeOptions {

@@ -125,7 +125,8 @@ export class HttpLink implements Link {
   #publish({ stream, key, isSnapshot, close, tombstone, ...event }: Publish): Promise<Response> {
     const { idempotencyKey, ttl = event.untilDisconnect ? presenceTtlSeconds : undefined } = event;
     const each = eachForOneEvent(event.contentType);
-    const query = queryOf({ key, ttl, each, snapshot: isSnapshot, close, tombstone });
+    const expiry = { ttl, "on-expiry": JSON.stringify(event.onExpiry) };
+    const query = queryOf({ key, ...expiry, each, snapshot: isSnapshot, close, tombstone });
     return this.#http.send(`${this.#http.addresses.find("events", { stream })}?${query}`, {
       method: "POST",
       headers: {

@@ -52,6 +52,7 @@ export interface Publish {
   readonly close?: boolean;
   readonly tombstone?: boolean;
   readonly ttl?: number;
+  readonly onExpiry?: unknown;
   readonly untilDisconnect?: boolean;
   readonly ref?: string | number;
 }

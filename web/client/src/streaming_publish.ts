@@ -16,10 +16,10 @@ export async function publishEach(
   http: Http,
   stream: string,
   source: PublishSource,
-  { key, ttl, close, idempotencyKey, signal }: PublishEachOptions,
+  { key, ttl, onExpiry, close, idempotencyKey, signal }: PublishEachOptions,
   endings: readonly AbortSignal[],
 ): Promise<PublishedRange> {
-  const query = queryOf({ each: "line", key, ttl, close });
+  const query = queryOf({ each: "line", key, ttl, "on-expiry": JSON.stringify(onExpiry), close });
   const url = `${http.addresses.find("events", { stream })}?${query}`;
   // A fetch without streaming uploads converts the body to the text "[object ReadableStream]".
   if (new Request(url, { ...upload, body: new ReadableStream() }).headers.has("Content-Type"))

@@ -338,6 +338,8 @@ export interface PublishOptions {
   readonly idempotencyKey?: string;
   /** The gateway deletes `key` after this many whole seconds, unless the key is published again. */
   readonly ttl?: number;
+  /** With `ttl`, the gateway publishes this payload for `key` instead of deleting the key. */
+  readonly onExpiry?: unknown;
   /**
    * The gateway deletes `key` when this client disconnects. After a reconnect, the client publishes the key's last
    * payload again. Such a publish can therefore be stored more than once, and `idempotencyKey` does not apply to it.
@@ -378,8 +380,8 @@ export interface FailedBatch {
   readonly type: string;
 }
 
-/** Options of `publishEach`. `key` and `ttl` apply to every event. */
-export interface PublishEachOptions extends Pick<PublishOptions, "key" | "ttl"> {
+/** Options of `publishEach`. `key`, `ttl` and `onExpiry` apply to every event. */
+export interface PublishEachOptions extends Pick<PublishOptions, "key" | "ttl" | "onExpiry"> {
   /** Closes the stream after the last event. If the request breaks off and is not retried, the stream is abandoned. */
   readonly close?: boolean;
   /** If you repeat the call with the same key and the same events, the gateway skips those that it has stored. */

@@ -7,7 +7,8 @@ from ._errors import AbandonedError, StreamldError
 from ._records import Key, NewEvent, Published, StreamResult
 from ._session import Operation, Session
 from ._wire import (
-    ENVELOPES, JSON, JsonObject, encode_envelope, encode_key, encode_payload, events_path, read_response, read_results,
+    ENVELOPES, JSON, JsonObject, encode_envelope, encode_json, encode_key, encode_payload, events_path, read_response,
+    read_results,
 )
 
 
@@ -35,6 +36,7 @@ def publish(
     key: Key | None = None,
     is_snapshot: bool = False,
     ttl: int | None = None,
+    on_expiry: object = None,
     close: bool = False,
     content_type: str | None = None,
     idempotency_key: str | None = None,
@@ -44,6 +46,8 @@ def publish(
     if not content:  # With `close`, the gateway would close the stream without an event.
         raise StreamldError("invalid-payload", "a text or binary payload must not be empty")
     parameters = {"key": encode_key(key), "snapshot": is_snapshot, "ttl": ttl, "close": close, "each": "body"}
+    if on_expiry is not None:
+        parameters["on-expiry"] = encode_json(on_expiry).decode()
     path = events_path(stream, parameters)
     body = yield from post(session, path, content, content_type, idempotency_key, "stream")
     return Published(stream, body.get("sequence") or body["last"], body["replayed"])  # NDJSON results in a batch.
