@@ -46,6 +46,19 @@ describe("the dashboard", () => {
   const gateway = sharedGateway();
   const open = sharedBrowser();
 
+  it("does not take a login page for the confirmation of a change", async (t) => {
+    await fill(gateway, "unconfirmed", 1);
+    await connect(t, gateway).setRetention("unconfirmed", { count: 5 });
+    const page = await open(t, linkTo(gateway, "unconfirmed", "/retention"));
+    await says(page, "Keeps");
+    await page.route(/dry-run/, (route) => route.fulfill({ contentType: "text/html", body: "<h1>Log in</h1>" }));
+    await page.getByLabel("Maximum events").fill("3");
+
+    await press(page, "Preview");
+
+    await says(page, "The gateway did not confirm the change.");
+  });
+
   it("shows the rule that holds and what it removed, and sets and removes a stream's own", async (t) => {
     const client = connect(t, gateway);
     const inherited = { age: 604_800, expireAt: Date.UTC(2100, 6, 1, 12) };

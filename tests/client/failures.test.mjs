@@ -30,7 +30,7 @@ test("the verdict for each kind of failure", () => {
   const table = [
     ["unreachable store-unavailable shutting-down too-many-requests", "retry retry retry retry retry retry retry"],
     ["http-408 http-425 http-429", "retry retry retry retry retry retry retry"],
-    ["http-404", "fail retry fail retry retry fail fail"],
+    ["http-200 http-404", "fail retry fail retry retry fail fail"],
     ["http-400 http-403 http-405 http-413", "fail fail fail fail retry fail fail"],
     ["internal", "fail fail fail retry retry fail fail"],
     ["unauthorized", "fail fail fail fail fail renew renew"],

@@ -29,14 +29,14 @@ export async function buildClient() {
 
 /** Frequent properties that neither the API, the protocol nor another bundle uses. */
 const internalProperties = `
-  addresses allowance areAll authorOf begunAt bridge canFallBack canRenew canShare canSkip couldMiss credit
+  addresses allowance areAll authorOf begunAt bridge canFallBack canRenew canShare canSkip confirms couldMiss credit
   currentForWrite delayMs deliver deliveries delivery discard endsPresence enterAgain epochOf failures feeds finish
   follow forget forgetNames forgetPresence forUpload gatherSoon handlesGaps handOut hasBacklog hasLostRows hasReceived
   identified intercept interrupt isAccepted isAnswered isAvailable isBehind isDelayed isDownloading isDue isEmpty
   isExact isFull isHeld isIdle isInLoop isLoggedOut isMerged isRefused isSerial isSetAside isTooLarge lacksEpoch
   lastTransport mayBeBlocked mayLoadInBulk meetGap mustWait newerThan nextBatch nextRef nextStart oldestPayload
   onAlive onFault onLive onLoad onMessage onReady onToken openAll openFeeds openQueued permits place probe progress
-  ranges readers refusals refuse refuseLargest refuseOffset rejectBefore renewal renewPresence reopen replacesLinks
+  ranges readConfirmation readers refusals refuse refuseLargest refuseOffset rejectBefore renewal renewPresence reopen replacesLinks
   requests resetIfDone restart retryAfter retryLater saveInEpoch sentWith settle setToken skipBacklog staleness stall
   subject subscriptions supersede tellInTurn tokenCalls topic trackCompleteness unanswered upstream usesHttp
   waitForStart wasAccepted workerName`;

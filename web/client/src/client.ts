@@ -43,7 +43,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./types.js";
-import { deleteStream, listRules, ruleName, ruleUrl, streamUrl } from "./upkeep.js";
+import { deleteStream, listRules, ruleName, ruleUrl, setRule, streamUrl } from "./upkeep.js";
 import { type Answer, type Request, toJson } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
@@ -178,15 +178,11 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   }
 
   async setRetention(target: RetentionTarget, retention: Retention): Promise<void> {
-    const headers = { "Content-Type": "application/json" };
-    const put = { method: "PUT", headers, body: JSON.stringify(retention) };
-    await this.#administer(ruleName(target), (http) =>
-      http.ask(ruleUrl(http, target), undefined, put),
-    );
+    await this.#administer(ruleName(target), (http) => setRule(http, target, retention));
   }
 
-  removeRetention(target: RetentionTarget): Promise<void> {
-    return this.#administer(ruleName(target), (http) =>
+  async removeRetention(target: RetentionTarget): Promise<void> {
+    await this.#administer(ruleName(target), (http) =>
       http.ask(ruleUrl(http, target), undefined, { method: "DELETE" }),
     );
   }

@@ -8,7 +8,8 @@ import type { FailedBatch, Gap, PublishedBatch, StoredRange } from "./types.js";
  * - `gap`: the error is a GapError;
  * - `abandoned`: a loop has reached the end of a stream that its writer did not finish;
  * - `unreachable`: a read, deletion, retention call or `publishEach` got no response. The client does not retry these;
- * - `http-` and a status, such as `http-413`: a proxy rejected the request.
+ * - `http-` and a status, such as `http-413`: a proxy rejected the request, or a write got a response that is not the
+ *   gateway's confirmation.
  */
 export class StreamldError extends Error {
   /** Set explicitly, because minification renames the class. */
@@ -64,5 +65,8 @@ export const explain = (reason: string, gateway: string, page = ""): string =>
     ? `${reason}; Chrome blocks access to the local network unless the page uses HTTPS and you allow it in the site settings`
     : reason;
 
-export const reasonOf = (error: unknown): string =>
-  error instanceof TypeError ? unreachable : (error as Error).message;
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof TypeError)) return (error as Error).message;
+  // Only Node says that fetch has failed at a redirect, and it does not give the target.
+  return /redirect/.test(`${error.cause}`) ? "the URL redirects" : unreachable;
+}

@@ -20,8 +20,8 @@ export interface Circumstances {
 const temporary =
   /^(unreachable|store-unavailable|shutting-down|too-many-requests|http-4(08|25|29))$/;
 
-/** A proxy may lack the route for writes permanently, so a write does not outwait a 404 forever. */
-const notFoundPatienceMs = 30_000;
+/** A proxy may lack the route for writes permanently, so a write does not outwait its 404 or its own page forever. */
+const missingRoutePatienceMs = 30_000;
 
 /** `code` is that of a StreamldError. */
 export function judgeFailure(
@@ -42,7 +42,7 @@ export function judgeFailure(
     temporary.test(code) ||
     (isSubscription && code === "internal") ||
     (wasAccepted && isProxyError(code)) ||
-    (hasReachedGateway && code === "http-404" && ageMs < notFoundPatienceMs);
+    (hasReachedGateway && /^http-(200|404)$/.test(code) && ageMs < missingRoutePatienceMs);
   return isTemporary ? "retry" : "fail";
 }
 

@@ -14,6 +14,12 @@ export interface HttpSettings {
 /** Runs `work` with a token, and repeats it once if a new token can help. */
 export type Ask = <Result>(work: (http: Http) => Promise<Result>) => Promise<Result>;
 
+/** Recognizes the JSON with which the gateway confirms a write. It may throw for any other value. */
+export type Confirms = (body: Record<string, unknown>) => unknown;
+
+/** A request with a `method` is a write. Without `confirms`, its confirmation is status 204. */
+export type RequestOptions = RequestInit & { readonly confirms?: Confirms | undefined };
+
 /** The gateway over plain requests, with the token that is good at the time. */
 export class Http {
   token: string | undefined;
@@ -37,19 +43,20 @@ export class Http {
     });
   }
 
-  /** One try: the JSON of the answer, if it has a body. A refusal is thrown. */
+  /** Makes one attempt, and returns the JSON of the response. Throws for a refusal or an unconfirmed write. */
   async ask<Body = void>(
     url: string,
     signal?: AbortSignal,
-    init: RequestInit = {},
+    init: RequestOptions = {},
     onProgress?: () => void,
   ): Promise<Body> {
     if (!signal)
       return withTimeout(30_000, (timeout, restart) => this.ask(url, timeout, init, restart));
     try {
       const response = await this.send(url, { ...init, signal });
-      if (response.status === 204) return undefined as Body;
-      if (response.ok) return JSON.parse(await readText(response, onProgress));
+      if (response.ok && !init.method) return JSON.parse(await readText(response, onProgress));
+      const confirmation = await this.readConfirmation(response, signal, init.confirms);
+      if (confirmation) return confirmation as Body;
       if (response.status === 409 && !init.method) throw new GapError(toGap(await response.json()));
       const { type, detail, errors, stored, results } = await readRefusal(response, 0);
       throw Object.assign(
@@ -60,6 +67,34 @@ export class Http {
     } catch (error) {
       if (signal.aborted || error instanceof StreamldError) throw error;
       throw new StreamldError("unreachable", reasonOf(error));
+    }
+  }
+
+  /**
+   * Returns the body of the response to a write if it is the gateway's confirmation. The status is not enough:
+   * a login page has status 200, and so does the GET that fetch sends after most redirects.
+   */
+  async readConfirmation(
+    response: Response,
+    signal: AbortSignal,
+    confirms?: Confirms,
+  ): Promise<object | false> {
+    if (!response.ok) return false;
+    const text = await response.text();
+    try {
+      if (confirms) {
+        const body = JSON.parse(text);
+        return (confirms(body) as boolean) && body;
+      }
+      // Nothing identifies the gateway's 204, so rule out a server that gives this response to every request.
+      const url = `${this.addresses.base}openapi.json`;
+      return (
+        response.status === 204 &&
+        (await this.send(url, { method: "HEAD", signal })).status !== 204 &&
+        {}
+      );
+    } catch {
+      return !confirms && {}; // If the probe fails, the gateway may have stopped after its 204.
     }
   }
 }
@@ -104,12 +139,14 @@ export async function readRefusal(
   response: Response,
   ref: number,
 ): Promise<Refusal & Pick<StreamldError, "stored" | "results">> {
-  const { status, headers } = response;
-  const hasProblem = headers.get("Content-Type")?.startsWith("application/problem+json");
+  const { ok, status, headers, redirected, url } = response;
+  // The query can contain a ticket.
+  const redirect = redirected ? ` (redirected to ${url.split("?")[0]})` : "";
+  const hasProblem = !ok && headers.get("Content-Type")?.startsWith("application/problem+json");
   const problem: Partial<Refusal> = hasProblem ? await response.json() : {};
   // A proxy can use the same format with types of its own.
   if (!problem.type?.startsWith("/problems/")) {
-    const detail = `a proxy responded with HTTP status ${status}`;
+    const detail = `a proxy responded with HTTP status ${status}${redirect}`;
     if (status >= 500) throw new Error(detail);
     return { "@type": "Error", type: `http-${status}`, detail, ref };
   }
@@ -117,6 +154,7 @@ export async function readRefusal(
     ...(problem as Refusal),
     "@type": "Error",
     type: problem.type.replace("/problems/", ""),
+    detail: problem.detail + redirect,
     ref,
   };
 }

@@ -1,6 +1,6 @@
 import { reasonOf } from "./errors.js";
 import { EventStreams, type EventStreamsHost } from "./event_streams.js";
-import { eachForOneEvent, type Http, queryOf, readRefusal } from "./http.js";
+import { type Confirms, eachForOneEvent, type Http, queryOf, readRefusal } from "./http.js";
 import type { Link, LinkEnd, LinkEvents } from "./link.js";
 import { Polls, type PollsHost } from "./polls.js";
 import { presenceTtlSeconds } from "./presence.js";
@@ -97,7 +97,12 @@ export class HttpLink implements Link {
     );
     try {
       const response = await answer;
-      if (!response.ok) {
+      const confirms: Confirms = (body) =>
+        isPublish
+          ? (body.sequence ?? body.last ?? (!message.payload && body.closed))
+          : "advanced" in body;
+      const confirmation = await this.#http.readConfirmation(response, this.#over.signal, confirms);
+      if (!confirmation) {
         const isGap =
           !isPublish &&
           response.status === 409 &&
@@ -109,7 +114,7 @@ export class HttpLink implements Link {
         return;
       }
       const told = {
-        ...(await response.json()),
+        ...confirmation,
         "@type": isPublish ? "Published" : "OffsetSaved",
         replayed: response.headers.has("Idempotency-Replayed"),
         ref,

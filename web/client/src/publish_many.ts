@@ -3,7 +3,7 @@
 import { retryDelay } from "./backoff.js";
 import { StreamldError } from "./errors.js";
 import { judgeFailure } from "./failures.js";
-import type { Ask } from "./http.js";
+import type { Ask, Confirms } from "./http.js";
 import { uploadMs } from "./timeouts.js";
 import { withTimeout } from "./timers.js";
 import type { Settings } from "./transports.js";
@@ -44,7 +44,8 @@ export async function publishMany(
     "Content-Type": "application/x-ndjson",
     "Idempotency-Key": idempotencyKey,
   });
-  const post = { method: "POST", headers, body };
+  const confirms: Confirms = ({ results }) => (results as PublishedBatch[])[0]?.last;
+  const post = { method: "POST", headers, body, confirms };
   const begunAt = Date.now();
   const started = hold(streams);
   const attempt = (ask: Ask, signal: AbortSignal) =>

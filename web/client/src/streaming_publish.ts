@@ -1,6 +1,6 @@
 // Publishes events in one request whose body is sent while it is being produced.
 
-import { type Http, queryOf } from "./http.js";
+import { type Confirms, type Http, queryOf } from "./http.js";
 import { nextTask } from "./timers.js";
 import type { PublishEachOptions, PublishedRange } from "./types.js";
 import { toJson } from "./wire.js";
@@ -39,7 +39,8 @@ export async function publishEach(
       cause?.addEventListener("abort", abort);
     }
     const body = await bodyOf(chunks, stop);
-    return await http.ask(url, stop.signal, { ...upload, headers, body });
+    const confirms: Confirms = (range) => range.stream && "count" in range;
+    return await http.ask(url, stop.signal, { ...upload, headers, body, confirms });
   } catch (error) {
     throw stop.signal.reason ?? error;
   } finally {

@@ -2,7 +2,7 @@
 
 import type { StreamldError } from "./errors.js";
 import { type Http, queryOf } from "./http.js";
-import type { DeleteOptions, RetentionRule, RetentionTarget } from "./types.js";
+import type { DeleteOptions, Retention, RetentionRule, RetentionTarget } from "./types.js";
 
 export const streamUrl = ({ addresses }: Http, stream: string) =>
   `${addresses.base}streams/${segmentOf(stream)}`;
@@ -20,6 +20,17 @@ export const ruleUrl = (http: Http, target: RetentionTarget): string =>
   typeof target === "string"
     ? `${streamUrl(http, target)}/retention`
     : `${http.addresses.base}retention?${queryOf(target)}`;
+
+export function setRule(http: Http, target: RetentionTarget, retention: Retention): Promise<void> {
+  // A GET returns a rule in the same form. It rejects this parameter, so it fails if a redirect has replaced the PUT.
+  const url = `${ruleUrl(http, target)}${typeof target === "string" ? "?" : "&"}dry-run=false`;
+  return http.ask(url, undefined, {
+    method: "PUT",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(retention),
+    confirms: (rule) => rule.source,
+  });
+}
 
 export async function deleteStream(
   http: Http,

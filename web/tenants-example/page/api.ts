@@ -25,6 +25,7 @@ export async function api<Result>(method: string, path: string[], body?: object)
     body: body ? JSON.stringify(body) : null,
   });
   if (response.redirected || response.status === 401) logOut();
+  if (response.redirected) throw new Error(`The request was redirected to ${response.url}`);
   const result = response.status === 204 ? undefined : await response.json();
   if (!response.ok) throw new Error(result.message);
   return result;

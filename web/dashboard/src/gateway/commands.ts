@@ -2,7 +2,7 @@
 
 import type { Retention, RetentionRule } from "@streamld/client";
 import { eachForOneEvent, queryOf } from "../../../client/src/http.js";
-import { GatewayError, readText, streamPath } from "./rest.js";
+import { GatewayError, streamPath, write } from "./rest.js";
 
 export interface PublishOptions {
   readonly key: string;
@@ -33,7 +33,12 @@ export async function publish(
     each: eachForOneEvent(options.contentType),
   });
   const headers = { "Content-Type": options.contentType, "Idempotency-Key": options.attempt };
-  return order("POST", streamPath(stream, `/events?${query}`), { headers, body: payload });
+  return write(
+    "POST",
+    streamPath(stream, `/events?${query}`),
+    (body) => body.sequence ?? body.last,
+    { headers, body: payload },
+  );
 }
 
 export interface Trimmed {
@@ -53,16 +58,17 @@ export const trim = (
   through: number,
   { keepLatest = false, isTrial = false },
 ): Promise<Trimmed> =>
-  order(
+  write(
     "DELETE",
     streamPath(
       stream,
       `/events?through=${through}${keepLatest ? "&keep-latest=true" : ""}${isTrial ? "&dry-run=true" : ""}`,
     ),
+    (body) => "removed" in body,
   );
 
 export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
-  order("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
+  write("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
 
 export interface LaggingConsumer {
   readonly consumer: string;
@@ -93,13 +99,19 @@ export const setRule = (
   rule: Retention,
   { isTrial = false } = {},
 ): Promise<RulePreview> =>
-  order("PUT", streamPath(stream, `/retention${isTrial ? "?dry-run=true" : ""}`), {
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(rule),
-  });
+  // A GET rejects `dry-run`, so it cannot return the old rule if a redirect has replaced the PUT.
+  write(
+    "PUT",
+    streamPath(stream, `/retention?dry-run=${isTrial}`),
+    (body) => (isTrial ? body.streams : body.source),
+    {
+      headers: { "Content-Type": "application/json" },
+      body: JSON.stringify(rule),
+    },
+  );
 
 export const removeRule = (stream: string): Promise<void> =>
-  order("DELETE", streamPath(stream, "/retention"));
+  write("DELETE", streamPath(stream, "/retention"));
 
 /**
  * Moves a consumer, forth or back. A saved offset never goes back, so for that the consumer is forgotten first; if it saves
@@ -113,24 +125,17 @@ export async function moveConsumer(
   if (to < from) await forgetConsumer(stream, consumer);
   const path = consumerPath(stream, consumer);
   const body = JSON.stringify({ offset: to });
-  return (await order<{ readonly offset: number }>("PUT", path, { body })).offset;
+  const saved = await write<{ offset: number }>("PUT", path, (body) => "advanced" in body, {
+    body,
+  });
+  return saved.offset;
 }
 
 export const forgetConsumer = (stream: string, consumer: string): Promise<void> =>
-  order("DELETE", consumerPath(stream, consumer));
+  write("DELETE", consumerPath(stream, consumer));
 
 export const forgetPatternConsumer = (match: string, consumer: string): Promise<void> =>
-  order("DELETE", `./consumers/${encodeURIComponent(consumer)}?${queryOf({ match })}`);
+  write("DELETE", `./consumers/${encodeURIComponent(consumer)}?${queryOf({ match })}`);
 
 const consumerPath = (stream: string, consumer: string): string =>
   streamPath(stream, `/consumers/${encodeURIComponent(consumer)}`);
-
-/** Undefined where the answer has no body. */
-async function order<Result>(
-  method: string,
-  path: string,
-  request: RequestInit = {},
-): Promise<Result> {
-  const text = await readText(path, undefined, { ...request, method });
-  return (text ? JSON.parse(text) : undefined) as Result;
-}

@@ -2,7 +2,12 @@
 
 import { Addresses } from "../../../client/src/addresses.js";
 import { isProxyError } from "../../../client/src/failures.js";
-import { Http, readText as readBody, readRefusal } from "../../../client/src/http.js";
+import {
+  type Confirms,
+  Http,
+  readText as readBody,
+  readRefusal,
+} from "../../../client/src/http.js";
 import { uploadMs } from "../../../client/src/timeouts.js";
 import { withTimeout } from "../../../client/src/timers.js";
 import { Observable } from "../dom/observable.js";
@@ -41,18 +46,28 @@ export const streamPath = (stream: string, rest = ""): string =>
   `./streams/${encodeURIComponent(stream)}${rest}`;
 
 /** Throws a GatewayError unless the request succeeds. */
-export async function readText(
-  path: string,
-  signal?: AbortSignal,
-  request?: RequestInit,
-): Promise<string> {
-  const { response, text } = await ask(path, signal, request);
+export async function readText(path: string, signal?: AbortSignal): Promise<string> {
+  const { response, text } = await ask(path, signal);
   if (!response.ok) throw await problemOf(response);
   return text;
 }
 
 export async function readJson<Body>(path: string, signal?: AbortSignal): Promise<Body> {
   return JSON.parse(await readText(path, signal)) as Body;
+}
+
+/** Throws a GatewayError unless the gateway confirms the write. Without `confirms`, it expects status 204. */
+export async function write<Body>(
+  method: string,
+  path: string,
+  confirms?: Confirms,
+  request: RequestInit = {},
+): Promise<Body> {
+  const { response } = await ask(path, undefined, { ...request, method });
+  const timeout = AbortSignal.timeout(patience);
+  const confirmation = await httpWith().readConfirmation(response, timeout, confirms);
+  if (!confirmation) throw await problemOf(response);
+  return confirmation as Body;
 }
 
 /** Keeps the token if the gateway takes it, and says whether it does. */
@@ -85,15 +100,18 @@ function asksForToken({ status, headers }: Response): boolean {
   return status === 401 && /^Bearer\b/i.test(headers.get("WWW-Authenticate") ?? "");
 }
 
-/** The response to a failed request keeps its body for `problemOf`. */
+function httpWith(token?: string): Http {
+  const addresses = new Addresses(addressOf("."));
+  return new Http({ addresses, fetch: fetch.bind(globalThis), parse: JSON.parse }, token);
+}
+
+/** The response to a write or to a failed request keeps its body. */
 async function send(
   path: string,
   token: string | undefined,
   signal?: AbortSignal,
   { isEndless = false, ...request }: RequestOptions = {},
 ): Promise<{ readonly response: Response; readonly text: string }> {
-  const addresses = new Addresses(addressOf("."));
-  const http = new Http({ addresses, fetch: fetch.bind(globalThis), parse: JSON.parse }, token);
   const attempt = async (timeout: AbortSignal, onProgress: () => void) => {
     // The signal of withTimeout() also aborts when this function returns.
     const init = {
@@ -101,9 +119,16 @@ async function send(
       ...request,
       signal: (isEndless && signal) || timeout,
     };
-    const response = await http.send(addressOf(path), init);
+    const response = await httpWith(token).send(addressOf(path), init);
     const text = isEndless ? "" : await readBody(response, onProgress);
-    return { response: response.ok || isEndless ? response : new Response(text, response), text };
+    if (isEndless || (response.ok && !request.method)) return { response, text };
+    // A clone would lose its body when the request's signal aborts.
+    const { redirected, url } = response;
+    const copy = Object.defineProperties(new Response(text || null, response), {
+      redirected: { value: redirected },
+      url: { value: url },
+    });
+    return { response: copy, text };
   };
   try {
     const result = await withTimeout(
@@ -131,9 +156,15 @@ function lose(reason: string): void {
 }
 
 export async function problemOf(response: Response): Promise<GatewayError> {
-  const { status } = response;
+  const { ok, status, redirected, url } = response;
   const refusal = await readRefusal(response, 0).catch(() => undefined);
-  return refusal && !isProxyError(refusal.type)
-    ? new GatewayError(refusal.type, refusal.detail, status)
-    : new GatewayError("unknown", `The server returned HTTP ${status}.`, status);
+  if (refusal && !isProxyError(refusal.type))
+    return new GatewayError(refusal.type, refusal.detail, status);
+  const outcome = ok ? "The gateway did not confirm the change. " : "";
+  const redirect = redirected ? ` after a redirect to ${url.split("?")[0]}` : "";
+  return new GatewayError(
+    "unknown",
+    `${outcome}The server returned HTTP ${status}${redirect}.`,
+    status,
+  );
 }
