@@ -2,7 +2,9 @@ import time
 from enum import Enum
 from uuid import UUID
 
-from case import ClientCase, new_client
+import httpx
+
+from case import IS_ASYNC, ClientCase, new_client
 from servers import html_page, lose_response
 from streamld import NewEvent, Published, StreamResult
 
@@ -66,6 +68,34 @@ class Publish(ClientCase):
         for status in 200, 301, 404:
             with self.fails_with(f"http-{status}"):
                 client.publish(self.stream, 1)
+
+    def test_only_the_gateway_confirms_a_write(self):
+        writes = [
+            lambda client: client.publish(self.stream, 1),
+            lambda client: client.publish_many([(self.stream, 1)]),
+            lambda client: client.publish_each(self.stream, [1], close=True),
+            lambda client: client.delete_key(self.stream, "key"),
+            lambda client: client.close_stream(self.stream),
+            lambda client: client.save_offset(self.stream, "worker", 0),
+        ]
+        foreign = b'{"stream":"a","head":1,"offset":1,"results":[]}'
+        for status, content in (200, b""), (204, b""), (200, foreign):
+            client = self.connect(self.proxy(*[lambda handler: handler.respond(status, {}, content)] * 20))
+            for write in writes:
+                with self.fails_with(f"http-{status}"):
+                    write(client)
+
+    def test_a_redirect_is_an_error_unless_the_http_client_repeats_the_write(self):
+        self.client.publish(self.stream, 1)
+        target = f"{self.gateway.url}/streams/{self.stream}/events"
+        following = (httpx.AsyncClient if IS_ASYNC else httpx.Client)(follow_redirects=True)
+        for status, http_client in (308, None), (301, following), (303, following):
+            client = self.connect(self.proxy(html_page(status, {"Location": target})), http_client=http_client)
+            with self.fails_with(f"http-{status}") as caught:
+                client.publish(self.stream, "lost")
+            self.assertIn(target, caught.exception.message)
+        self.connect(self.proxy(html_page(307, {"Location": target})), http_client=following).publish(self.stream, 2)
+        self.assertEqual(self.stored(), [1, 2])
 
     def test_calls_give_up_after_retry_for(self):
         client = self.connect(self.gateway, retry_for=0.3)

@@ -10,7 +10,7 @@ from ._wire import JsonObject, encode_json, path_of, read_response
 def try_save(session: Session, stream: str, consumer: str, offset: int, epoch: str | None) -> Operation[int]:
     body: JsonObject = {"offset": offset} if epoch is None else {"offset": offset, "epoch": epoch}
     response = yield from session.send("PUT", path_of("streams", stream, "consumers", consumer), encode_json(body))
-    return int(read_response(response, "offset")["offset"])
+    return int(read_response(response, "advanced")["offset"])
 
 
 def save_offset(

@@ -7,13 +7,13 @@ from ._errors import AbandonedError, StreamldError
 from ._records import Key, NewEvent, Published, StreamResult
 from ._session import Operation, Session
 from ._wire import (
-    ENVELOPES, JSON, JsonObject, encode_envelope, encode_json, encode_key, encode_payload, events_path, read_response,
-    read_results,
+    ENVELOPES, JSON, JsonObject, encode_envelope, encode_json, encode_key, encode_payload, events_path,
+    read_confirmation, read_results,
 )
 
 
 def post(
-    session: Session, path: str, content: bytes, content_type: str, idempotency_key: str | None, required_field: str
+    session: Session, path: str, content: bytes, content_type: str, idempotency_key: str | None, *fields: str
 ) -> Operation[JsonObject]:
     """Sends the same idempotency key with every attempt. Adds the field `replayed` to the response."""
     key = uuid.uuid4().hex if idempotency_key is None else str(idempotency_key)
@@ -23,7 +23,7 @@ def post(
 
     def attempt() -> Operation[JsonObject]:
         response = yield from session.send("POST", path, content, headers)
-        return {**read_response(response, required_field), "replayed": "Idempotency-Replayed" in response.headers}
+        return {**read_confirmation(response, *fields), "replayed": "Idempotency-Replayed" in response.headers}
 
     return session.retry(attempt)
 
@@ -49,7 +49,7 @@ def publish(
     if on_expiry is not None:
         parameters["on-expiry"] = encode_json(on_expiry).decode()
     path = events_path(stream, parameters)
-    body = yield from post(session, path, content, content_type, idempotency_key, "stream")
+    body = yield from post(session, path, content, content_type, idempotency_key, "sequence", "last")
     return Published(stream, body.get("sequence") or body["last"], body["replayed"])  # NDJSON results in a batch.
 
 
@@ -80,7 +80,7 @@ def close_stream(session: Session, stream: str) -> Operation[int]:
     """Closes a stream permanently, and returns its last sequence number."""
     def attempt() -> Operation[JsonObject]:
         response = yield from session.send("POST", events_path(stream, {"close": True}))
-        return read_response(response, "head")
+        return read_confirmation(response, "closed")
 
     body = yield from session.retry(attempt)
     if body.get("reason") == "abandoned":

@@ -98,6 +98,9 @@ class Session:
             raise ValueError(str(error)) from error
         except (httpx.RequestError, OSError) as error:
             raise StreamldError("unreachable", f"no response from {self._host}: {error!r}") from error
+        if response.history and response.request.method != method:
+            # The caller's http_client has followed a redirect with a GET, whose response says nothing about the write.
+            return next(each for each in response.history if each.status_code not in (307, 308))
         return response
 
     def get(self, path: str, required_field: str, wait: float = 0) -> Operation[JsonObject]:

@@ -151,18 +151,27 @@ def read_response(response: httpx.Response, required_field: str) -> JsonObject:
     raise read_error(response)
 
 
+def read_confirmation(response: httpx.Response, *fields: str) -> JsonObject:
+    """Returns the body of the response to a publish or a close, in which one of `fields` must have a value."""
+    if response.is_success and any(map((body := read_body(response)).get, fields)):
+        return body
+    raise read_error(response)
+
+
 def read_error(response: httpx.Response) -> StreamldError:
     body = read_body(response)
     if body.get("@type") == "GapSignal":
         return GapError(read_gap(body))
 
-    status = response.status_code
+    status, host = response.status_code, response.url.netloc.decode()
     if code := read_code(body):
         error = StreamldError(code, body.get("detail", ""))
         error.errors = body.get("errors", [])
         error.results = read_results(body)
+    elif response.is_redirect and (location := response.headers.get("Location")):
+        target = location.partition("?")[0]
+        error = StreamldError(f"http-{status}", f"{host} redirects the request to {target}; check the URL and proxy")
     else:
-        host = response.url.netloc.decode()
         error = StreamldError(f"http-{status}", f"the response from {host} is not a gateway's; check the URL and proxy")
     error.status = status
     error.retry_after = read_retry_after(response.headers.get("Retry-After", ""))
