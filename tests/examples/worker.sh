@@ -12,24 +12,28 @@ process() {
   jq -r '"event \(.sequence): order \(.payload.id)"' <<<"$1"
 }
 
-# Sends a request, retries temporary failures, and writes the body to the file $response.
+# Usage: call FIELD CURL-ARGUMENTS...
+# Sends a request, retries temporary failures, and writes the body to the file $response. The gateway's response has
+# FIELD, which distinguishes it from a login page.
 call() {
   local status
-  status=$(curl -sS --max-time 45 --retry 10 --retry-all-errors -o "$response" -w '%{http_code}' \
-    ${STREAMLD_TOKEN:+--oauth2-bearer "$STREAMLD_TOKEN"} "$@")
+  : >"$response"
+  status=$(curl -sS --max-time 45 --retry 10 --retry-all-errors -o "$response" -w '%{http_code} %{redirect_url}' \
+    ${STREAMLD_TOKEN:+--oauth2-bearer "$STREAMLD_TOKEN"} "${@:2}")
   case $status in
-    200) ;;
-    409) echo "gap: $(cat "$response")" >&2; exit 3 ;;
-    *) echo "HTTP $status: $(cat "$response")" >&2; exit 1 ;;
+    200*) jq -en "input | has(\"$1\")" "$response" >/dev/null 2>&1 || { echo "the response is not from a gateway" >&2; exit 1; } ;;
+    3*) echo "redirected: HTTP $status" >&2; exit 1 ;;
+    409*) echo "gap: $(cat "$response")" >&2; exit 3 ;;
+    *) echo "HTTP ${status% }: $(cat "$response")" >&2; exit 1 ;;
   esac
 }
 
 # The gateway refuses the offset if the epoch has changed, for example by a restore.
 save_offset() {
-  call -X PUT -d "{\"offset\":$1,\"epoch\":\"$epoch\"}" "$url/consumers/$consumer"
+  call advanced -X PUT -d "{\"offset\":$1,\"epoch\":\"$epoch\"}" "$url/consumers/$consumer"
 }
 
-call "$url"
+call epoch "$url"
 epoch=$(jq -r .epoch "$response")
 save_offset 0
 cursor=$(jq .offset "$response")
@@ -37,7 +41,7 @@ echo "starting after event $cursor"
 
 closed=false
 until [ "$closed" = true ]; do
-  call "$url/events?after=$cursor&epoch=$epoch&wait=30"
+  call events "$url/events?after=$cursor&epoch=$epoch&wait=30"
   cursor=$(jq .next "$response")
   closed=$(jq .closed "$response")
   reason=$(jq -r .reason "$response")

@@ -44,6 +44,11 @@ std::string explain_refusal(
     const http_client::target& from
 ) {
     const std::string detail = printable(http_client::detail_in(answer));
+    if (const auto location = answer.header("location");
+        answer.status / 100 == 3 && !location.empty())
+        return from.name() + " redirects the request to " +
+               printable(location.substr(0, location.find('?'))) +
+               "; use a URL that reaches the gateway without a redirect";
     if (answer.status == 401 && answer.header("www-authenticate").starts_with("Basic"))
         return "a proxy at " + from.name() +
                " requires a user name and password; use a URL that bypasses its login";
@@ -63,6 +68,19 @@ std::string explain_refusal(
     if (std::string text = text_for_slug(problem, from); !text.empty()) return text;
     // A schema violation quotes the user's own schema, which may contain any words.
     return slug_of(problem) == "schema-violation" ? detail : without_http_advice(detail);
+}
+
+/// Nothing identifies the gateway's 204, but another server may give that response to every
+/// request.
+bool always_returns_204(http_client::connection& server) {
+    http_client::request probe;
+    probe.method = "HEAD";
+    probe.path = "/openapi.json";
+    try {
+        return server.send(probe).status == 204;
+    } catch (const http_client::no_answer&) {
+        return false; // The gateway may have stopped after the write.
+    }
 }
 
 } // namespace
@@ -108,6 +126,28 @@ object_of(const http_client::response& answer, const http_client::target& from) 
 
 boost::json::object ask(http_client::connection& gateway, const http_client::request& what) {
     return object_of(gateway.send(what), gateway.where());
+}
+
+boost::json::object send_write(
+    http_client::connection& gateway,
+    const http_client::request& what,
+    std::initializer_list<std::string_view> fields
+) {
+    const http_client::response answer = gateway.send(what);
+    require_success(answer, gateway.where());
+    auto body = http_client::object_in(answer).value_or(boost::json::object{});
+    const auto is_present = [&body](std::string_view field) { return body.contains(field); };
+    const bool is_confirmed = fields.size() == 0
+                                  ? answer.status == 204 && !always_returns_204(gateway)
+                                  : std::ranges::any_of(fields, is_present);
+    if (!is_confirmed)
+        throw refusal(
+            answer.status,
+            gateway.where().name() + " returned status " + std::to_string(answer.status) +
+                ", but the response is not a gateway's confirmation; check the URL, and whether a "
+                "proxy requires a login"
+        );
+    return body;
 }
 
 std::string stream_path(std::string_view stream, std::string_view rest) {

@@ -6,6 +6,7 @@
 #include <boost/json/object.hpp>
 
 #include <functional>
+#include <initializer_list>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -47,6 +48,15 @@ object_of(const http_client::response& answer, const http_client::target& from);
 /// Sends it, too. Also throws http_client::no_answer.
 [[nodiscard]] boost::json::object
 ask(http_client::connection& gateway, const http_client::request& what);
+
+/// Sends a write, and returns the gateway's confirmation, which has one of `fields`. Without
+/// `fields`, the confirmation is status 204. Throws refusal for any other response, even if its
+/// status is that of a success. Also throws http_client::no_answer.
+boost::json::object send_write(
+    http_client::connection& gateway,
+    const http_client::request& what,
+    std::initializer_list<std::string_view> fields = {}
+);
 
 /// "/streams/NAME" and what follows.
 [[nodiscard]] std::string stream_path(std::string_view stream, std::string_view rest = "");

@@ -72,7 +72,7 @@ public:
 
     [[nodiscard]] boost::json::object read() { return ask(gateway_, request("GET")); }
 
-    void forget() { require_success(gateway_.send(request("DELETE")), gateway_.where()); }
+    void forget() { send_write(gateway_, request("DELETE")); }
 
     void reset(std::int64_t offset) {
         const boost::json::object now = read();
@@ -86,7 +86,7 @@ public:
         http_client::request save = request("PUT");
         save.headers = {"Content-Type: application/json"};
         save.body = "{\"offset\":" + std::to_string(offset) + "}";
-        const std::int64_t saved = ask(gateway_, save).at("offset").as_int64();
+        const std::int64_t saved = send_write(gateway_, save, {"advanced"}).at("offset").as_int64();
         if (saved != offset)
             throw std::runtime_error(
                 "consumer " + consumer_ + " is running and has just saved offset " +

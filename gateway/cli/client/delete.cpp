@@ -73,14 +73,16 @@ int run_delete(const invocation& call) {
     http_client::request deletion;
     deletion.method = "DELETE";
     deletion.path = stream_path(stream, call.has("even-unhandled") ? "" : "?guard=consumers");
-    const http_client::response answer = gateway.send(deletion);
-    if (answer.status == 409)
+    try {
+        send_write(gateway, deletion);
+    } catch (const refusal& error) {
+        if (error.status() != 409) throw;
         throw refusal(
             409,
             "nothing was deleted, because a consumer has not processed all events; omit --yes to "
             "see which consumer, or add --even-unhandled to delete the stream anyway"
         );
-    require_success(answer, gateway.where());
+    }
     std::cout << stream << " was deleted\n";
     return exit_done;
 }

@@ -46,7 +46,7 @@ boost::json::array list_positions(http_client::connection& gateway, const std::s
 
 void delete_position(http_client::connection& gateway, http_client::request consumer) {
     consumer.method = "DELETE";
-    require_success(gateway.send(consumer), gateway.where());
+    send_write(gateway, consumer);
 }
 
 /// A save never moves a position back, so that requires a deletion. The first save comes before it,
@@ -60,9 +60,9 @@ void reset_position(
     save.method = "PUT";
     save.headers = {"Content-Type: application/json"};
     save.body = boost::json::serialize(boost::json::object{{"position", position}});
-    if (ask(gateway, save).at("position").as_string() == position) return;
+    if (send_write(gateway, save, {"advanced"}).at("position").as_string() == position) return;
     delete_position(gateway, consumer);
-    if (ask(gateway, save).at("position").as_string() != position)
+    if (send_write(gateway, save, {"advanced"}).at("position").as_string() != position)
         throw std::runtime_error(
             "the consumer is running and has just saved a later position; stop it and try again"
         );

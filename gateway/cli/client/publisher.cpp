@@ -95,7 +95,8 @@ publisher::publish(single_event body, std::string_view part, bool closes, std::s
     what.body = std::move(body.payload);
     for (;;) {
         try {
-            const boost::json::object answer = ask(gateway_, what);
+            const boost::json::object answer =
+                send_write(gateway_, what, {"sequence", "last", "closed"});
             tries_.succeeded();
             published_range stored = range_in(answer);
             if (wish_.expected_head) wish_.expected_head = stored.last;

@@ -117,10 +117,9 @@ void run_rule_command(
     const auto scope = named_scope(call, wanted || call.has("remove"));
     boost::json::array rules;
     if (wanted) {
-        rules.push_back(ask(gateway, change_request(kind, call, wanted)));
+        rules.push_back(send_write(gateway, change_request(kind, call, wanted), {"source"}));
     } else {
-        if (call.has("remove"))
-            require_success(gateway.send(change_request(kind, call, wanted)), gateway.where());
+        if (call.has("remove")) send_write(gateway, change_request(kind, call, wanted));
         rules = fetch_rules(gateway, kind, scope); // After a removal another one may hold.
     }
 

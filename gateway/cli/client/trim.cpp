@@ -111,14 +111,17 @@ int run_trim(const invocation& call) {
                     {"guard", is_guarded ? "consumers" : ""},
                     {"keep-latest", call.has("keep-latest") ? "true" : ""},
                 });
-    const http_client::response answer = gateway.send(trim);
-    if (answer.status == 409)
+    boost::json::object trimmed;
+    try {
+        trimmed = send_write(gateway, trim, {"removed"});
+    } catch (const refusal& error) {
+        if (error.status() != 409) throw;
         throw refusal(
             409,
             "nothing was deleted, because a consumer has not processed all of these events; omit "
             "--yes to see which consumer, or add --even-unhandled to delete them anyway"
         );
-    const boost::json::object trimmed = object_of(answer, gateway.where());
+    }
     if (call.has("json"))
         std::cout << boost::json::serialize(trimmed) << "\n";
     else
