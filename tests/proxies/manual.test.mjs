@@ -60,7 +60,8 @@ async function checkDashboard(client, { base, program }) {
   assert.ok(assets.length > 0, text);
   for (const asset of assets) assert.equal((await client.request(asset)).status, 200, asset);
   if (base.pathname === "/" || program === "traefik") return; // The configuration for Traefik has no redirect.
-  const { headers } = await client.request(base.pathname.slice(0, -1));
+  const { status, headers } = await client.request(base.pathname.slice(0, -1));
+  assert.equal(status, 307);
   assert.equal(new URL(headers.location, base).href, base.href);
 }
 

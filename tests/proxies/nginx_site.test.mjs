@@ -13,10 +13,12 @@ import { test } from "node:test";
 import { makeCertificate } from "../support/certificate.mjs";
 import { beginDrain, holdDrain } from "../support/drain.mjs";
 import { startGateway } from "../support/gateway.mjs";
-import { assertDense, at, call, readAll } from "../support/http.mjs";
+import { assertDense, at, call, publish, readAll } from "../support/http.mjs";
 import { configuration } from "../support/manual_site.mjs";
 import { metric } from "../support/metrics.mjs";
-import { changed, docker, manualBlock, runPastedBlock, startServer } from "../support/proxies.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { changed, docker, manualBlock, plainNginx, runPastedBlock, startServer } from "../support/proxies.mjs";
+import { openSse } from "../support/sse.mjs";
 import { pipeInto, reachesHead } from "../support/upload.mjs";
 import { until, within } from "../support/wait.mjs";
 import { Reader } from "./support/reader.mjs";
@@ -40,6 +42,27 @@ function startNginx(t, gateways, edits = []) {
 }
 
 const events = (stream, query = "") => `/live${at(stream, `/events${query}`)}`;
+
+test("SSE passes a second nginx that has default settings", async (t) => {
+  const gateway = await startGateway(t);
+  const outer = await plainNginx(t, await startNginx(t, [gateway]));
+  const reader = await openSse(outer, events("s", "?after=0"));
+  t.after(() => reader.close());
+
+  await publish(gateway, "s", "ready");
+
+  assert.match(JSON.stringify(await reader.message()), /ready/);
+});
+
+test("the status page's redirect keeps the method of a publish", async (t) => {
+  const gateway = await startGateway(t);
+  const [, status] = /return (\d+) https:/.exec(namedBlock("docs/guides/status-page.md", "site"));
+  const nginx = await plainNginx(t, gateway, { location: `return ${status} ${gateway.base}$request_uri;` });
+
+  await fetch(nginx.base + at("s", "/events"), { method: "POST", body: "1" });
+
+  assert.equal((await readAll(gateway, "s")).length, 1);
+});
 
 test("a rolling restart under a path refuses no publish, and each reader gets each event once", async (t) => {
   const args = ["--drain", "40s"];

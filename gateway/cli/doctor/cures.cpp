@@ -75,7 +75,11 @@ constexpr remedy remedies[] = {
      "RequestHeader unset X-Forwarded-Prefix\n"
      "RequestHeader unset Forwarded"},
 
-    {cause::buffering, "nginx", in_location, "proxy_buffering off;"},
+    // The second line is for another nginx in front of this one.
+    {cause::buffering,
+     "nginx",
+     in_location,
+     "proxy_buffering off;\nproxy_pass_header X-Accel-Buffering;"},
     {cause::buffering, "Caddy", in_reverse_proxy, "flush_interval -1"},
     {cause::buffering, "HAProxy", in_defaults, "option http-no-delay"},
     {cause::buffering, "Traefik", to_remove, "traefik.http.middlewares.NAME.buffering"},
