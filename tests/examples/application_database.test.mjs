@@ -130,6 +130,14 @@ test("the script accepts a schema that an administrator has created for the appl
   await (await openRecipe(t, as)).run();
 });
 
+test("the recipe works with roles that another role has created, after the page's grant", async (t) => {
+  const as = await hostedDatabase(t);
+  await psqlOk(as("postgres"), "CREATE ROLE streamld_publisher; CREATE ROLE streamld_reader; CREATE ROLE streamld_gateway");
+  await psqlOk(as("postgres"), namedBlock(path, "admin-option"));
+
+  await (await openRecipe(t, as)).run({ until: "After each migration" });
+});
+
 test("the script refuses a store in format 1, and names the migration", async (t) => {
   const as = await hostedDatabase(t);
   await psqlOk(as("postgres"), await forThisVersion(readSample("3046d72", "postgres.sql")));
