@@ -50,7 +50,7 @@ describe("the dashboard", () => {
     await fill(gateway, "unconfirmed", 1);
     await connect(t, gateway).setRetention("unconfirmed", { count: 5 });
     const page = await open(t, linkTo(gateway, "unconfirmed", "/retention"));
-    await says(page, "Keeps");
+    await says(page, "Keeps at most 5 events.");
     await page.route(/dry-run/, (route) => route.fulfill({ contentType: "text/html", body: "<h1>Log in</h1>" }));
     await page.getByLabel("Maximum events").fill("3");
 

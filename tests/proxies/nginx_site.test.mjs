@@ -49,7 +49,7 @@ test("SSE passes a second nginx that has default settings", async (t) => {
   const reader = await openSse(outer, events("s", "?after=0"));
   t.after(() => reader.close());
 
-  await publish(gateway, "s", "ready");
+  await publish(gateway, "s", { state: "ready" });
 
   assert.match(JSON.stringify(await reader.message()), /ready/);
 });
