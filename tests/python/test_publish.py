@@ -19,6 +19,10 @@ class Publish(ClientCase):
             self.client.publish(self.stream, "é\r\n", content_type=content_type)
         self.assertEqual(self.stored(), [*values, "é\r\n", "é\r\n"])
 
+    def test_on_expiry_replaces_the_tombstone(self):
+        self.client.publish(self.stream, "running", key="job", ttl=1, on_expiry={"state": "lost & gone"})
+        self.assertEqual(next(iter(self.client.subscribe(self.stream, after=1))).payload, {"state": "lost & gone"})
+
     def test_invalid_payloads_store_nothing(self):
         self.assertRaises(ValueError, self.client.publish, self.stream, [float("nan")])
         self.assertRaises(TypeError, self.client.publish, self.stream, {1})
