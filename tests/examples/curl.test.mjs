@@ -12,6 +12,7 @@ import { until } from "../support/wait.mjs";
 
 test("the curl recipes print what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/guides/curl.md");
+  await copyFile(new URL("job.sh", import.meta.url), `${page.dir}/job.sh`);
   await page.run();
   await copyFile(new URL("worker.sh", import.meta.url), `${page.dir}/worker.sh`);
   await page.start("worker", "bash worker.sh orders audit");

@@ -1,0 +1,160 @@
+#!/usr/bin/env bash
+# Usage: bash job.sh STREAM COMMAND...
+# Runs the command, publishes each line of its output to the stream, and exits with the command's status.
+# Reads STREAMLD_URL and STREAMLD_TOKEN. Requires bash, curl and GNU coreutils.
+#
+# The output is recorded in a temporary file and published from there, so the command never depends on the gateway. The
+# script sends short requests, because curl does not notice that a long one has failed while it waits for input.
+retry_seconds=60 # How long to keep trying after the command has ended.
+lease_seconds=40 # How long the gateway waits for this script before it closes the stream as abandoned.
+
+warn() { echo "job.sh: $*" >&2; }
+is_running() { kill -0 "$1" 2>/dev/null; }
+log_bytes() { wc -c <"$job_dir/log"; }
+log_after() { tail -c "+$(($1 + 1))" "$job_dir/log"; }
+
+percent_encode() {
+  local LC_ALL=C i byte
+  for ((i = 0; i < ${#1}; i++)); do
+    byte=${1:i:1}
+    if [[ $byte == [a-zA-Z0-9._-] ]]; then printf %s "$byte"; else printf %%%02X "'$byte"; fi
+  done
+}
+
+# request PATH OPTION...: prints the response or curl's error, and then the status. The token is not in the arguments,
+# which other users can see.
+request() {
+  local base=${STREAMLD_URL:-http://127.0.0.1:8080}
+  curl -q -sS --connect-timeout 5 --speed-time 10 -w ' (HTTP %{http_code})' -H 'Content-Type: text/plain' \
+    -H @<(printf %s "${STREAMLD_TOKEN:+Authorization: Bearer $STREAMLD_TOKEN}") \
+    "${@:2}" "${base%/}/streams/$job_stream/$1" 2>&1
+}
+
+# Renews the lease until standard input ends, which happens even if the script is killed. Then cleans up.
+hold_lease() {
+  local pause closed
+  lease() { [[ $(request "lease?ttl=$1" -X PUT -d '' --max-time 5) == *'(HTTP 204)' ]]; }
+  while true; do
+    if lease "$lease_seconds"; then pause=$((lease_seconds / 4)); else pause=1; fi
+    read -rt "$pause" closed
+    (($? > 128)) || break
+  done
+  rm -rf "$job_dir"
+  [[ $closed ]] || lease 1
+}
+
+# Prints the size of the next complete lines after this offset: up to 250 kB of them, or a single longer one.
+next_lines_bytes() {
+  local lines
+  lines=$(log_after "$1" | head -c 250000 | wc -l)
+  ((lines > 0)) || lines=$(log_after "$1" | head -n 1 | wc -l)
+  log_after "$1" | head -n "$lines" | wc -c
+}
+
+# Publishes the log in parts, and closes the stream when the log is complete. The idempotency key of a part contains its
+# offset, so the gateway skips the lines that an earlier attempt has stored.
+upload() {
+  local run size bytes response is_complete=false start=0 previous_start=0 sent=0
+  run=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+  while true; do
+    $is_complete || SECONDS=0
+    [[ -e $job_dir/complete ]] && is_complete=true
+    size=$(log_bytes) || return 1
+    bytes=0
+    ((sent < size)) && bytes=$(next_lines_bytes "$sent")
+    $is_complete && ((bytes == 0)) && bytes=$((size - sent))
+
+    if ((bytes > 0)); then
+      response=$(log_after "$start" | head -c "$((sent + bytes - start))" |
+        request 'events?each=line' -H "Idempotency-Key: $run-$start" --data-binary @-)
+    elif $is_complete; then
+      response=$(request 'events?close=true' -d '')
+    else
+      sleep 0.25
+      continue
+    fi
+
+    case $response in
+      '{"stream":'*'"reason":"abandoned"'*) break ;;
+      '{"stream":'*'"closed":true'*'(HTTP 200)') return 0 ;;
+      '{"stream":'*'"count":'*'(HTTP 201)')
+        previous_start=$start sent=$((sent + bytes)) start=$sent SECONDS=0
+        $is_complete || ((bytes > 100000)) || sleep 0.25
+        continue
+        ;;
+      *'"/problems/invalid-request"'* | *'(HTTP 408)' | *'(HTTP 42'[159]')') ;;
+      *'"type":"/problems/'*'(HTTP 4'??')')
+        # The gateway refuses a body whose first line looks binary, so try to extend the previous part instead.
+        ((start > previous_start)) || break
+        start=$previous_start
+        continue
+        ;;
+    esac
+    $is_complete && ((SECONDS >= retry_seconds)) && break
+    sleep 1
+  done
+  printf %.500s "$response" | tr -cd '[:print:]' >"$job_dir/failure"
+  return 1
+}
+
+# Waits until the command's output is recorded. A background process can keep the pipe open forever, so after two
+# seconds the recording stops as soon as the pipe is empty, or more than it can hold has been recorded.
+finish_recording() {
+  local tick bytes_max=$(($(log_bytes) + 1048576))
+  for ((tick = 0; tick < 40; tick++)); do is_running "$job_tee" && sleep 0.05; done
+  while is_running "$job_recorder" && read -rt 0 -u "$job_reader" && (($(log_bytes) <= bytes_max)); do sleep 0.05; done
+  if is_running "$job_recorder" && kill -KILL %cat; then
+    warn "the log omits any later output of the command's background processes"
+    wait "$job_recorder" 2>/dev/null || true
+  else
+    wait "$job_recorder"
+  fi
+}
+
+if (($# < 2)); then
+  warn "usage: job.sh STREAM COMMAND..."
+  exit 2
+fi
+# The variables have a prefix so that they do not replace any in the command's environment.
+if ! { tee -p </dev/null && job_dir=$(mktemp -d) && mkfifo "$job_dir"/{output,copy,control} && : >"$job_dir/log"; }; then
+  warn "the log is incomplete: cannot record the output"
+  rm -rf "${job_dir:-}"
+  exec -- "${@:2}"
+fi
+trap 'rm -rf "$job_dir"' EXIT
+job_stream=$(percent_encode "$1")
+
+# The helpers ignore these signals, so that they record what the command prints while it shuts down.
+trap '' INT TERM HUP
+cat <"$job_dir/copy" >"$job_dir/log" &
+job_recorder=$!
+tee -p "$job_dir/copy" /dev/null <"$job_dir/output" &
+job_tee=$!
+upload &>/dev/null &
+job_uploader=$!
+set -m # In its own process group, this helper survives a SIGKILL to the script's group.
+hold_lease <"$job_dir/control" &>/dev/null &
+set +m
+# shellcheck disable=SC2094 # This is a pipe.
+exec {job_control}>"$job_dir/control" {job_writer}>"$job_dir/output" {job_reader}<"$job_dir/output"
+
+for job_signal in INT TERM HUP; do
+  # shellcheck disable=SC2064 # The name of the signal is expanded now.
+  trap "job_signal=$job_signal; kill -$job_signal \$job_command 2>/dev/null" "$job_signal"
+done
+# By default, a background command has no standard input, and ignores INT and QUIT.
+(trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_writer}>&- {job_reader}<&-) <&0 >&"$job_writer" 2>&1 &
+job_command=$!
+exec {job_writer}>&-
+# A signal interrupts the wait.
+while job_signal=; wait "$job_command" 2>/dev/null; status=$?; [[ $job_signal ]]; do :; done
+trap : INT TERM HUP
+
+if ! finish_recording || ! touch "$job_dir/complete"; then
+  warn "the log is incomplete: cannot record the output"
+elif wait "$job_uploader"; then
+  echo closed >&"$job_control"
+else
+  warn "the log is incomplete: $(cat "$job_dir/failure" 2>/dev/null || echo "the upload was interrupted")"
+fi
+exit "$status"
