@@ -61,6 +61,9 @@ file_kind classify_file(std::string_view start) noexcept {
     for (const auto& [signature, decompressor] : compression_signatures)
         if (invalid + controls > 0 && start.starts_with(signature))
             return {file_kind::compressed, decompressor};
+    // A log can have binary output after its first line. Very short lines occur by chance.
+    const std::string_view first_line = start.substr(0, start.find('\n', 3));
+    if (is_utf8(first_line) && count_unusual_controls(first_line) == 0) return {};
     const bool has_zero_in_first_line = start.find('\0') < start.find('\n');
     const bool is_binary = is_zero(0) || is_zero(1) || (invalid > 0 && has_zero_in_first_line) ||
                            (invalid >= 3 && controls >= 2);

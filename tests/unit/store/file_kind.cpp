@@ -14,6 +14,7 @@ BOOST_AUTO_TEST_CASE(logs_are_text_even_if_they_begin_like_a_signature) {
     for (const char* log :
          {"x^2 + y^2\n",
           "BZh is a name\n",
+          "compiling\n\x01\x02\x03\xff\xfe\xfd\xfc and more\n",
           "\x1b[1m\x0f\b\a\rRen\xe9 \xe9t\xe9 \xe9 fini\n",
           "\xcf\xf0\xe8\xe2\xe5\xf2 \xec\xe8\xf0\n",
           "8=FIX\x01\x02 \xe6\x97\xa5\xe6\x9c"})
