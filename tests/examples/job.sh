@@ -25,22 +25,27 @@ percent_encode() {
 # which other users can see.
 request() {
   local base=${STREAMLD_URL:-http://127.0.0.1:8080}
-  curl -q -sS --connect-timeout 5 --speed-time 10 -w ' (HTTP %{http_code})' -H 'Content-Type: text/plain' \
+  curl -q -sS --http1.1 --connect-timeout 5 --speed-time 10 -w ' (HTTP %{http_code})' -H 'Content-Type: text/plain' \
     -H @<(printf %s "${STREAMLD_TOKEN:+Authorization: Bearer $STREAMLD_TOKEN}") \
     "${@:2}" "${base%/}/streams/$job_stream/$1" 2>&1
 }
 
-# Renews the lease until standard input ends, which happens even if the script is killed. Then cleans up.
+put_lease() { request "lease?ttl=$1" -X PUT -d '' --max-time 5; }
+
+# Renews the lease until the script writes "closed" to standard input, or exits in any other way, even by SIGKILL. In
+# the latter case, the gateway closes the stream as abandoned.
 hold_lease() {
   local pause closed
-  lease() { [[ $(request "lease?ttl=$1" -X PUT -d '' --max-time 5) == *'(HTTP 204)' ]]; }
   while true; do
-    if lease "$lease_seconds"; then pause=$((lease_seconds / 4)); else pause=1; fi
+    case $(put_lease "$lease_seconds") in
+      *'(HTTP 204)' | *'"type":"/problems/'*'(HTTP 40'[13]')') pause=$((lease_seconds / 4)) ;;
+      *) pause=1 ;;
+    esac
     read -rt "$pause" closed
     (($? > 128)) || break
   done
   rm -rf "$job_dir"
-  [[ $closed ]] || lease 1
+  [[ $closed ]] || put_lease 1
 }
 
 # Prints the size of the next complete lines after this offset: up to 250 kB of them, or a single longer one.
@@ -57,12 +62,12 @@ upload() {
   local run size bytes response is_complete=false start=0 previous_start=0 sent=0
   run=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
   while true; do
-    $is_complete || SECONDS=0
+    $is_complete || SECONDS=0 # This is the time without progress since the command ended.
     [[ -e $job_dir/complete ]] && is_complete=true
-    size=$(log_bytes) || return 1
+    size=$(log_bytes) || return 1 # The file is removed when the script exits.
     bytes=0
     ((sent < size)) && bytes=$(next_lines_bytes "$sent")
-    $is_complete && ((bytes == 0)) && bytes=$((size - sent))
+    $is_complete && ((bytes == 0)) && bytes=$((size - sent)) # The last line has no line break.
 
     if ((bytes > 0)); then
       response=$(log_after "$start" | head -c "$((sent + bytes - start))" |
@@ -74,6 +79,7 @@ upload() {
       continue
     fi
 
+    # Only the gateway's own responses count. Any other response, such as a login page, is a temporary failure.
     case $response in
       '{"stream":'*'"reason":"abandoned"'*) break ;;
       '{"stream":'*'"closed":true'*'(HTTP 200)') return 0 ;;
@@ -82,13 +88,14 @@ upload() {
         $is_complete || ((bytes > 100000)) || sleep 0.25
         continue
         ;;
-      *'"/problems/invalid-request"'* | *'(HTTP 408)' | *'(HTTP 42'[159]')') ;;
-      *'"type":"/problems/'*'(HTTP 4'??')')
-        # The gateway refuses a body whose first line looks binary, so try to extend the previous part instead.
+      *'"/problems/invalid-request"'* | *'(HTTP 408)' | *'(HTTP 42'[159]')') ;; # These are temporary.
+      *'"/problems/invalid-payload"'*'"stored":{"count":0}'*)
+        # The gateway refuses a body whose first line looks binary, so extend the previous part instead.
         ((start > previous_start)) || break
         start=$previous_start
         continue
         ;;
+      *'"type":"/problems/'*'(HTTP 4'??')') break ;;
     esac
     $is_complete && ((SECONDS >= retry_seconds)) && break
     sleep 1
@@ -100,7 +107,7 @@ upload() {
 # Waits until the command's output is recorded. A background process can keep the pipe open forever, so after two
 # seconds the recording stops as soon as the pipe is empty, or more than it can hold has been recorded.
 finish_recording() {
-  local tick bytes_max=$(($(log_bytes) + 1048576))
+  local tick bytes_max=$(($(log_bytes) + 4000000))
   for ((tick = 0; tick < 40; tick++)); do is_running "$job_tee" && sleep 0.05; done
   while is_running "$job_recorder" && read -rt 0 -u "$job_reader" && (($(log_bytes) <= bytes_max)); do sleep 0.05; done
   if is_running "$job_recorder" && kill -KILL %cat; then
@@ -138,17 +145,18 @@ set +m
 # shellcheck disable=SC2094 # This is a pipe.
 exec {job_control}>"$job_dir/control" {job_writer}>"$job_dir/output" {job_reader}<"$job_dir/output"
 
-for job_signal in INT TERM HUP; do
-  # shellcheck disable=SC2064 # The name of the signal is expanded now.
-  trap "job_signal=$job_signal; kill -$job_signal \$job_command 2>/dev/null" "$job_signal"
-done
+trap 'kill -INT "$job_command"' INT
+trap 'kill -TERM "$job_command"' TERM
+trap 'kill -HUP "$job_command"' HUP
 # By default, a background command has no standard input, and ignores INT and QUIT.
 (trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_writer}>&- {job_reader}<&-) <&0 >&"$job_writer" 2>&1 &
 job_command=$!
 exec {job_writer}>&-
-# A signal interrupts the wait.
-while job_signal=; wait "$job_command" 2>/dev/null; status=$?; [[ $job_signal ]]; do :; done
+# This loop polls, because bash can lose the command's status if a signal interrupts "wait".
+while is_running "$job_command"; do sleep 0.2; done 2>/dev/null
 trap : INT TERM HUP
+wait "$job_command" 2>/dev/null
+status=$?
 
 if ! finish_recording || ! touch "$job_dir/complete"; then
   warn "the log is incomplete: cannot record the output"

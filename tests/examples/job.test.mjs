@@ -151,10 +151,24 @@ describe("job.sh", { concurrency: 4 }, () => {
     await assertLog(gateway, "binary", ["a", "\0\ufffd", "b"]);
   });
 
+  test("stores the lines before a refused one once, and abandons the stream", async (t) => {
+    await call(gateway, "PUT", "/schemas?prefix=checked", { headers: { "content-type": "application/json" }, body: '{"maxLength":1}' });
+    const job = startJob(t, gateway, "checked", "echo a; cat");
+    await reachesHead(gateway, "checked", 1);
+
+    job.stdin.end("b\nlong\nc\n");
+
+    assert.match((await job.result()).stderr, /incomplete: .*schema-violation/);
+    await isAbandoned(gateway, "checked");
+    assert.equal((await streamInfo(gateway, "checked")).head, 2);
+  });
+
   test("takes no response of a proxy for a confirmation or a refusal", async (t) => {
     const statuses = [200, 302, 404, 504];
     const relay = await CutProxy.open(t, gateway);
-    const proxy = createServer(({ method }, response) => response.writeHead(method === "POST" ? statuses.shift() : 200, { location: "/" }).end("<html>"));
+    const proxy = createServer(({ method }, response) =>
+      response.writeHead(method === "POST" ? statuses.shift() : 200, { location: "/" }).end("<html>"),
+    );
     const front = net.createServer((socket) => (statuses.length > 0 ? proxy : relay.server).emit("connection", socket));
     await once(front.listen(0, "127.0.0.1"), "listening");
     t.after(() => front.close());
@@ -180,6 +194,7 @@ describe("job.sh", { concurrency: 4 }, () => {
     own.headers = as("runner");
     const options = { env: { STREAMLD_TOKEN: tokenOf("runner") }, retrySeconds: 3600 };
     const network = await CutProxy.open(t, own);
+    // curl is still running at this moment, because the relay has not yet forwarded its request.
     const running = once(network.server, "connection").then(commandLines);
     await startJob(t, network, "build.1", "echo a", options).result();
     const curls = (await running).filter((line) => line.includes(`${network.base}/streams/`));
@@ -232,7 +247,7 @@ describe("job.sh", { concurrency: 4 }, () => {
   }
 
   test("ends the log without waiting for a background process, which continues", async (t) => {
-    const job = startJob(t, gateway, "daemon", 'echo a; { tail -f -s 0.1 --pid=$PPID /dev/null; echo late; } &');
+    const job = startJob(t, gateway, "daemon", "echo a; { tail -f -s 0.1 --pid=$PPID /dev/null; echo late; } &");
 
     const { status, stdout, stderr } = await job.result();
 
