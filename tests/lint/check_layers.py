@@ -118,7 +118,7 @@ READS_BY_NUMBER = re.compile(
     r"|read/(event_table|journal_table|latest_finder|page_builder)|capture/(column_matches|state))\.[ch]pp")
 
 # Pure text functions, which every layer may include.
-SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "store/common/json_text.hpp"}
+SHARED_TEXT = {f"store/common/{name}.hpp" for name in ("byte_search", "encoding", "file_kind", "json_text")}
 
 # The only ones that name a concrete engine.
 NAME_ENGINES = {"store/capture/operations.cpp", "store/open_store.cpp", "store/maintenance.cpp"}

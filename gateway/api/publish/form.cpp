@@ -108,7 +108,8 @@ bool is_form(std::string_view text, std::size_t bytes_max) {
         check_payload_size(
             decoded_bytes_min(field.name) + decoded_bytes_min(field.value), bytes_max
         );
-        if (!field.has_value || !is_form_name(field.name, field.name.data() == text.data())) return false;
+        if (!field.has_value || !is_form_name(field.name, field.name.data() == text.data()))
+            return false;
         if (!rest.empty() && is_cut_json(field.value))
             refuse_field(
                 field,

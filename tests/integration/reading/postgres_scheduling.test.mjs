@@ -68,13 +68,14 @@ describe("the scheduler", () => {
     const gateway = await startGateway(t, { store: withParts(server.url(), { port: network.port }) });
     await publish(gateway, "s", 1);
     await server.configure({ default_transaction_read_only: "on" });
-    const before = network.accepted;
+    const [before, start] = [network.accepted, Date.now()];
 
     for (let round = 0; round < 100; round += 1) {
       assert.equal((await call(gateway, "POST", at("s", "/events"), { body: "1" })).status, 503);
       assert.equal((await save(gateway, "c")).status, 503);
     }
 
-    assert.ok(network.accepted - before < 50, `${network.accepted - before} connections`);
+    // The gateway does reconnect from time to time, to look for a primary.
+    assert.ok(network.accepted - before < 50 + (Date.now() - start) / 1000, `${network.accepted - before} connections`);
   });
 });
