@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
 # Usage: bash job.sh STREAM COMMAND...
 # Runs the command, publishes each line of its output to the stream, and exits with the command's status.
+# If JOB_BOARD names a stream, also publishes the job's state there, with STREAM as the key.
 # Reads STREAMLD_URL and STREAMLD_TOKEN. Requires bash, curl and GNU coreutils.
 #
 # The output is recorded in a temporary file and published from there, so the command never depends on the gateway. The
 # script sends short requests, because curl does not notice that a long one has failed while it waits for input.
-retry_seconds=60 # How long to keep trying after the command has ended.
-lease_seconds=40 # How long the gateway waits for this script before it closes the stream as abandoned.
+retry_seconds=300 # How long to keep trying after the command has ended.
+lease_seconds=40  # How long the gateway waits for this script before it abandons the log and reports a failure.
 
 warn() { echo "job.sh: $*" >&2; }
 is_running() { kill -0 "$1" 2>/dev/null; }
 log_bytes() { wc -c <"$job_dir/log"; }
 log_after() { tail -c "+$(($1 + 1))" "$job_dir/log"; }
+random_id() { od -An -N16 -tx1 /dev/urandom | tr -d ' '; }
+printable() { printf %.500s "$1" | tr -cd '[:print:]'; }
+is_refusal() { [[ $1 == *'"type":"/problems/'*'(HTTP 4'??')' && $1 != *'(HTTP 408)' && $1 != *'(HTTP 42'[159]')' ]]; }
 
 percent_encode() {
   local LC_ALL=C i byte
@@ -25,12 +29,12 @@ percent_encode() {
 # which other users can see.
 request() {
   local base=${STREAMLD_URL:-http://127.0.0.1:8080}
-  curl -q -sS --http1.1 --connect-timeout 5 --speed-time 10 -w ' (HTTP %{http_code})' -H 'Content-Type: text/plain' \
+  curl -q -sS --http1.1 --connect-timeout 5 --speed-time 10 -w ' (HTTP %{http_code})' \
     -H @<(printf %s "${STREAMLD_TOKEN:+Authorization: Bearer $STREAMLD_TOKEN}") \
-    "${@:2}" "${base%/}/streams/$job_stream/$1" 2>&1
+    "${@:2}" "${base%/}/streams/$1" 2>&1
 }
 
-put_lease() { request "lease?ttl=$1" -X PUT -d '' --max-time 5; }
+put_lease() { request "$job_stream/lease?ttl=$1" -X PUT -d '' --max-time 5; }
 
 # Renews the lease until the script writes "closed" to standard input, or exits in any other way, even by SIGKILL. In
 # the latter case, the gateway closes the stream as abandoned.
@@ -60,7 +64,7 @@ next_lines_bytes() {
 # offset, so the gateway skips the lines that an earlier attempt has stored.
 upload() {
   local run size bytes response is_complete=false start=0 previous_start=0 sent=0
-  run=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+  run=$(random_id)
   while true; do
     $is_complete || SECONDS=0 # This is the time without progress since the command ended.
     [[ -e $job_dir/complete ]] && is_complete=true
@@ -71,9 +75,10 @@ upload() {
 
     if ((bytes > 0)); then
       response=$(log_after "$start" | head -c "$((sent + bytes - start))" |
-        request 'events?each=line' -H "Idempotency-Key: $run-$start" --data-binary @-)
+        request "$job_stream/events?each=line" -H 'Content-Type: text/plain' \
+          -H "Idempotency-Key: $run-$start" --data-binary @-)
     elif $is_complete; then
-      response=$(request 'events?close=true' -d '')
+      response=$(request "$job_stream/events?close=true" -d '')
     else
       sleep 0.25
       continue
@@ -88,20 +93,48 @@ upload() {
         $is_complete || ((bytes > 100000)) || sleep 0.25
         continue
         ;;
-      *'"/problems/invalid-request"'* | *'(HTTP 408)' | *'(HTTP 42'[159]')') ;; # These are temporary.
-      *'"/problems/invalid-payload"'*'"stored":{"count":0}'*)
-        # The gateway refuses a body whose first line looks binary, so extend the previous part instead.
-        ((start > previous_start)) || break
-        start=$previous_start
-        continue
-        ;;
-      *'"type":"/problems/'*'(HTTP 4'??')') break ;;
     esac
+    if is_refusal "$response" && [[ $response != *'"/problems/invalid-request"'* ]]; then
+      # The gateway refuses a body whose first line looks binary, so try to extend the previous part instead.
+      [[ $response == *'"/problems/invalid-payload"'*'"stored":{"count":0}'* ]] || break
+      ((start > previous_start)) || break
+      start=$previous_start
+      continue
+    fi
     $is_complete && ((SECONDS >= retry_seconds)) && break
     sleep 1
   done
-  printf %.500s "$response" | tr -cd '[:print:]' >"$job_dir/failure"
+  printable "$response" >"$job_dir/failure"
   return 1
+}
+
+# Publishes "running" until the exit status arrives on standard input, and then the result. A request that has timed out
+# can still be stored, so each state is retried until it is confirmed. A late "running" then cannot follow the result.
+report_state() {
+  local pause state=failed status=
+  publish_state() {
+    local id response
+    id=$(random_id) pause=$((lease_seconds / 4)) SECONDS=0
+    while true; do
+      response=$(request "$job_board/events?key=$job_stream$2" -H 'Content-Type: application/json' \
+        -H "Idempotency-Key: $id" -d "$1" --max-time 5)
+      [[ $response == '{"stream":'*'"sequence":'*'(HTTP 201)' ]] && return 0
+      [[ $status ]] || read -rt 0 || SECONDS=0
+      if is_refusal "$response" || ((SECONDS >= retry_seconds)) || ! is_running $$; then break; fi
+      pause=1 # If an earlier attempt was stored, the retry does not postpone the expiry.
+      sleep 1
+    done
+    warn "the state is not published: $(printable "$response")"
+    return 1
+  }
+  [[ $job_board ]] || return
+  until [[ $status ]]; do
+    publish_state '{"state":"running"}' "&ttl=$lease_seconds&on-expiry=$(percent_encode '{"state":"failed"}')" || return
+    read -rt "$pause" status
+    (($? != 1)) || return # The script was killed.
+  done
+  ((status == 0)) && state=passed
+  publish_state "{\"state\":\"$state\",\"status\":$status}"
 }
 
 # Waits until the command's output is recorded. A background process can keep the pipe open forever, so after two
@@ -123,13 +156,15 @@ if (($# < 2)); then
   exit 2
 fi
 # The variables have a prefix so that they do not replace any in the command's environment.
-if ! { tee -p </dev/null && job_dir=$(mktemp -d) && mkfifo "$job_dir"/{output,copy,control} && : >"$job_dir/log"; }; then
+if ! { tee -p </dev/null && job_dir=$(mktemp -d) && mkfifo "$job_dir"/{output,copy,control,status} &&
+  : >"$job_dir/log"; }; then
   warn "the log is incomplete: cannot record the output"
   rm -rf "${job_dir:-}"
   exec -- "${@:2}"
 fi
 trap 'rm -rf "$job_dir"' EXIT
 job_stream=$(percent_encode "$1")
+job_board=$(percent_encode "${JOB_BOARD:-}")
 
 # The helpers ignore these signals, so that they record what the command prints while it shuts down.
 trap '' INT TERM HUP
@@ -139,17 +174,21 @@ tee -p "$job_dir/copy" /dev/null <"$job_dir/output" &
 job_tee=$!
 upload &>/dev/null &
 job_uploader=$!
+report_state <"$job_dir/status" >/dev/null &
+job_reporter=$!
 set -m # In its own process group, this helper survives a SIGKILL to the script's group.
 hold_lease <"$job_dir/control" &>/dev/null &
 set +m
 # shellcheck disable=SC2094 # This is a pipe.
 exec {job_control}>"$job_dir/control" {job_writer}>"$job_dir/output" {job_reader}<"$job_dir/output"
+exec {job_status}<>"$job_dir/status" # Also open for reading, so that a write cannot raise SIGPIPE.
 
 trap 'kill -INT "$job_command"' INT
 trap 'kill -TERM "$job_command"' TERM
 trap 'kill -HUP "$job_command"' HUP
 # By default, a background command has no standard input, and ignores INT and QUIT.
-(trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_writer}>&- {job_reader}<&-) <&0 >&"$job_writer" 2>&1 &
+(trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_status}>&- {job_writer}>&- {job_reader}<&-) \
+  <&0 >&"$job_writer" 2>&1 &
 job_command=$!
 exec {job_writer}>&-
 # This loop polls, because bash can lose the command's status if a signal interrupts "wait".
@@ -157,12 +196,17 @@ while is_running "$job_command"; do sleep 0.2; done 2>/dev/null
 trap : INT TERM HUP
 wait "$job_command" 2>/dev/null
 status=$?
+echo "$status" >&"$job_status"
 
 if ! finish_recording || ! touch "$job_dir/complete"; then
   warn "the log is incomplete: cannot record the output"
 elif wait "$job_uploader"; then
   echo closed >&"$job_control"
+elif [[ -e $job_dir/failure ]]; then
+  warn "the log is incomplete: $(<"$job_dir/failure")"
 else
-  warn "the log is incomplete: $(cat "$job_dir/failure" 2>/dev/null || echo "the upload was interrupted")"
+  warn "the log is incomplete: the upload was interrupted"
+  exit "$status"
 fi
+wait "$job_reporter"
 exit "$status"

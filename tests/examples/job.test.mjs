@@ -7,50 +7,22 @@
 // The script's own timers run in real time, so the cases run concurrently.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import net from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { as, operatorFile, tokenLines, tokenOf } from "../support/credentials.mjs";
 import { sharedGateway, startGateway } from "../support/gateway.mjs";
 import { at, call, readAll, streamInfo } from "../support/http.mjs";
 import { freePort } from "../support/port.mjs";
-import { changed, shippedNginx } from "../support/proxies.mjs";
+import { shippedNginx } from "../support/proxies.mjs";
 import { CutProxy } from "../support/proxy.mjs";
 import { needsMount } from "../support/tools.mjs";
 import { reachesHead } from "../support/upload.mjs";
 import { until, within } from "../support/wait.mjs";
-
-const source = readFileSync(new URL("job.sh", import.meta.url), "utf8");
-
-/** Runs the shell code `command` under job.sh. `under` is a command that runs the script. */
-function startJob(t, { base }, stream, command, { env = {}, retrySeconds = 60, leaseSeconds = 40, under = [] } = {}) {
-  const dir = mkdtempSync(join(tmpdir(), "streamld-job-"));
-  const limits = [
-    ["retry_seconds=60", `retry_seconds=${retrySeconds}`],
-    ["lease_seconds=40", `lease_seconds=${leaseSeconds}`],
-  ];
-  const script = operatorFile(changed(source, limits), t);
-  const [program, ...args] = [...under, "bash", script, stream, "bash", "-c", command];
-  const child = spawn(program, args, { detached: true, env: { ...process.env, STREAMLD_URL: base, TMPDIR: dir, ...env } });
-  const output = { stdout: "", stderr: "" };
-  for (const name of ["stdout", "stderr"]) child[name].setEncoding("utf8").on("data", (text) => (output[name] += text));
-  const closed = once(child, "close");
-  t.after(() => {
-    child.stdin.destroy();
-    child.kill("SIGKILL");
-    rmSync(dir, { recursive: true, force: true });
-  });
-  return Object.assign(child, {
-    script,
-    files: () => readdirSync(dir),
-    result: async () => ({ status: (await within(closed, "the end of job.sh"))[0], ...output }),
-  });
-}
+import { startJob } from "./support/job.mjs";
 
 async function assertLog(gateway, stream, lines) {
   const { closed, reason } = await streamInfo(gateway, stream);
@@ -181,11 +153,67 @@ describe("job.sh", { concurrency: 4 }, () => {
   test("gives up on a gateway that stays unreachable", async (t) => {
     const network = await CutProxy.open(t, gateway);
     network.server.on("connection", () => network.cut());
+    const options = { retrySeconds: 1, env: { JOB_BOARD: "board" } };
 
-    const { status, stdout, stderr } = await startJob(t, network, "lost", "seq 20000; exit 3", { retrySeconds: 1 }).result();
+    const { status, stdout, stderr } = await startJob(t, network, "lost", "seq 20000; exit 3", options).result();
 
     assert.deepEqual([status, stdout.endsWith("\n20000\n")], [3, true]);
-    assert.match(stderr, /^job.sh: the log is incomplete: .*\n$/);
+    assert.deepEqual(stderr.match(/^job.sh: [^:]*/gm).sort(), ["job.sh: the log is incomplete", "job.sh: the state is not published"]);
+  });
+
+  test("does not let a delayed state replace the result", async (t) => {
+    const relay = await CutProxy.open(t, gateway);
+    let delayed;
+    const front = net.createServer((socket) =>
+      socket.once("data", (request) => {
+        if (!delayed && request.includes("/streams/delayed.board/")) {
+          delayed = request;
+          return socket.destroy();
+        }
+        socket.pause().unshift(request);
+        relay.server.emit("connection", socket);
+      }),
+    );
+    await once(front.listen(0, "127.0.0.1"), "listening");
+    t.after(() => front.close());
+    const base = `http://127.0.0.1:${front.address().port}`;
+    assert.equal((await startJob(t, { base }, "delayed", "true", { env: { JOB_BOARD: "delayed.board" } }).result()).stderr, "");
+
+    const late = net.connect(gateway.port, "127.0.0.1");
+    late.write(delayed);
+    assert.match(String(await within(once(late, "data"), "the response")), /^HTTP.1.1 201/);
+    late.destroy();
+
+    const states = (await readAll(gateway, "delayed.board", { after: 0 })).map((event) => event.payload);
+    assert.deepEqual(states, [{ state: "running" }, { state: "passed", status: 0 }]);
+  });
+
+  test("keeps the log if the board refuses the state", async (t) => {
+    await call(gateway, "POST", at("closed.board", "/events?close=true"));
+
+    const { status, stderr } = await startJob(t, gateway, "refused", "echo a; exit 3", { env: { JOB_BOARD: "closed.board" } }).result();
+
+    assert.equal(status, 3);
+    assert.match(stderr, /^job.sh: the state is not published: .*stream-closed.*\n$/);
+    await assertLog(gateway, "refused", ["a"]);
+  });
+
+  test("stops waiting for the gateway after one signal", async (t) => {
+    let closes = 0;
+    const proxy = createServer(({ url }, response) => {
+      if (url.endsWith("close=true")) closes += 1;
+      response.writeHead(502).end();
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    t.after(() => proxy.close());
+    const job = startJob(t, { base: `http://127.0.0.1:${proxy.address().port}` }, "impatient", "exit 3", { env: { JOB_BOARD: "board" } });
+    await until(() => closes > 1, "a retry after the command has ended");
+
+    job.kill("SIGTERM");
+
+    const { status, stderr } = await job.result();
+    assert.equal(status, 3);
+    assert.match(stderr, /the upload was interrupted/);
   });
 
   test("hides the token from the process list, and reports a refusal without retrying", async (t) => {
@@ -235,7 +263,7 @@ describe("job.sh", { concurrency: 4 }, () => {
   for (const [target, sign] of targets) {
     test(`abandons the stream, and leaves no process and no file, after SIGKILL to ${target}`, async (t) => {
       const stream = `SIGKILL ${target}`;
-      const job = startJob(t, gateway, stream, "echo a; cat", { leaseSeconds: 3600 });
+      const job = startJob(t, gateway, stream, "echo a; cat", { leaseSeconds: 3600, env: { JOB_BOARD: "board" } });
       await reachesHead(gateway, stream, 1);
 
       process.kill(sign * job.pid, "SIGKILL");
