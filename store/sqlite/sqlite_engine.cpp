@@ -450,6 +450,9 @@ private:
             space_.log_has_pages(db, pages);
         };
         tell.disk_is_full = [this] { static_cast<void>(space_.spend()); };
+        tell.needs_checkpoint_first = [this](connection& db) {
+            return space_.needs_checkpoint_first(db);
+        };
         return tell;
     }
 

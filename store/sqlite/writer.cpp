@@ -173,6 +173,10 @@ void writer::commit_session(session& own) {
 void writer::commit_sweep() {
     try {
         write_transaction& tx = begin();
+        if (tell_.needs_checkpoint_first(tx.database())) {
+            roll_back(true);
+            return sweep_.note_failure(clock::now());
+        }
         db_->sweeps.sweep(sweep_piece());
         commit();
         engine_.writer.update([](writer_state& state) { state.transaction = 0; });

@@ -32,6 +32,7 @@ public:
         std::function<void()> wake_watcher;
         std::function<void(connection&, int)> wal_has_pages; // After a commit of ours.
         std::function<void()> disk_is_full;
+        std::function<bool(connection&)> needs_checkpoint_first; // See space_reserve.
     };
 
     writer(engine_services& engine, const open_options& options, signals tell);

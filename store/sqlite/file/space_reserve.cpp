@@ -100,6 +100,12 @@ bool space_reserve::is_missing() {
     return size_ > 0 && !is_held_;
 }
 
+bool space_reserve::needs_checkpoint_first(connection& db) {
+    constexpr const char* sql =
+        "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
+    return is_missing() && static_cast<std::uint64_t>(db.integer_of(sql)) > file_size(path_);
+}
+
 void space_reserve::log_has_pages(connection& db, int pages) {
     const int step = pages / update_interval_pages;
     if (std::exchange(log_step_, step) == step || pages < covered_log_pages) return;

@@ -36,6 +36,11 @@ public:
     /// True if the reserve should be held, but is not.
     [[nodiscard]] bool is_missing();
 
+    /// True if the reserve is missing, and the database must still grow to take the pages of the
+    /// log. Erasing trimmed events would give that space to the log, which could then never be
+    /// reset.
+    [[nodiscard]] bool needs_checkpoint_first(connection& db);
+
     /// Releases or takes the reserve, according to the size of the database and of its log.
     void update(connection& db);
 

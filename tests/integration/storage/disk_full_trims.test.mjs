@@ -40,7 +40,7 @@ async function publishUntilFull(gateway) {
   for (let count = 0; await isAccepted(gateway); count += 1) assert.ok(count < 1000, "the disk fills up");
 }
 
-async function assertTrimHelps(gateway) {
+async function assertTrimHelps(gateway, afterTrim = async () => {}) {
   const { head } = (await call(gateway, "GET", at("disk"))).json;
   // A trim can be the first write that finds the disk full, and then gets 503.
   const trimmed = await until(async () => {
@@ -50,6 +50,7 @@ async function assertTrimHelps(gateway) {
 
   assert.equal(trimmed.status, 200, trimmed.text);
   assert.equal(trimmed.json.removed, head);
+  await afterTrim();
   await until(() => isAccepted(gateway), "a publish after the trim");
 }
 
@@ -89,6 +90,22 @@ describe("a trim on a full disk", { skip: needsMount() }, () => {
     assert.throws(() => appendFileSync(join(inside, "ballast"), Buffer.alloc(80 << 20)), { code: "ENOSPC" });
 
     await assertTrimHelps(gateway);
+  });
+
+  test("does not let the erasure of its events take the space that a delayed checkpoint needs", async (t) => {
+    const { gateway, enter } = await startOnSmallDisk(t);
+    for (let count = 0; count < 150; count += 1) assert.ok(await isAccepted(gateway));
+    const reader = new SqliteSession(gateway.path, enter);
+    t.after(() => reader.kill9());
+    await reader.run("BEGIN; SELECT count(*) FROM sqlite_master;");
+    await publishUntilFull(gateway);
+
+    await assertTrimHelps(gateway, async () => {
+      // This takes real time, because nothing shows that the gateway has decided not to erase.
+      const start = Date.now();
+      await until(() => Date.now() - start > 5000, "an attempt to erase");
+      await reader.run("COMMIT;");
+    });
   });
 
   test("works after a long read has kept the log from being copied", async (t) => {
