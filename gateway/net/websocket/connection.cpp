@@ -79,6 +79,8 @@ asio::awaitable<bool> websocket_connection::read() {
             if (size == message_.size()) message_.resize(room);
         }
         const bool starts_message = stream_->is_message_done();
+        if (memory_->budget() != nullptr)
+            transport_.read_bytes_max = size > 0 ? message_.size() - size : SIZE_MAX;
         const auto result = co_await async_read_some(*stream_, asio::buffer(message_) + size);
         const auto& [ec, bytes] = result;
         if (ec) {
@@ -103,31 +105,23 @@ asio::awaitable<bool> websocket_connection::read() {
     }
 }
 
-/// Returns the size of the whole message if it is small and has arrived, and otherwise 0.
-std::size_t websocket_connection::arrived_size(std::size_t read_bytes) {
-    constexpr std::size_t beast_buffer_bytes = 1536; // Beast does not tell how much it has read.
-    // The result is less than the argument only in the last frame.
-    const std::size_t missing = stream_->read_size_hint(small_bytes_max + 1);
-    const bool has_arrived = read_bytes + missing <= small_bytes_max &&
-                             missing <= transport_.available() + beast_buffer_bytes;
-    return has_arrived ? read_bytes + missing : 0;
-}
-
 /// A small message that has arrived does not wait for the uploads that are still arriving.
 asio::awaitable<bool>
 websocket_connection::hold_message(memory_demand demand, std::size_t read_bytes) {
-    std::size_t size = arrived_size(read_bytes);
-    if (size == 0) {
-        const std::function<bool()> has_arrived = [&] {
-            return (size = arrived_size(read_bytes)) > 0;
-        };
-        const bool has_memory = co_await hold_memory(demand, has_arrived);
-        if (has_memory || size == 0 || is_closing_) co_return has_memory;
-    }
+    // The result is less than the argument only in the last frame.
+    const std::size_t missing = stream_->read_size_hint(small_bytes_max + 1);
+    bool has_arrived = false;
+    // This runs only during a pause, for which demand.kept counts the missing bytes.
+    const std::function<bool()> check_arrival = [&] {
+        has_arrived = read_bytes + missing <= small_bytes_max && transport_.read_ahead(missing);
+        return has_arrived;
+    };
+    bool has_memory = co_await hold_memory(demand, check_arrival);
+    if (has_memory || !has_arrived) co_return has_memory;
     demand.use = memory_use::small_request;
-    demand.bytes = std::max(demand.bytes, size + 1);
-    const bool has_memory = co_await hold_memory(demand);
-    // If the last bytes are late after all, the message must not keep the share of publishes.
+    demand.bytes = std::max(demand.bytes, read_bytes + missing + 1);
+    has_memory = co_await hold_memory(demand);
+    // Unread replies can still pause the read, so it must not keep the share of publishes.
     if (has_memory) memory_->set(memory_use::small_body, demand.bytes);
     co_return has_memory;
 }

@@ -100,7 +100,6 @@ public:
     void abort() noexcept { transport_.connection().abort(); }
 
 private:
-    [[nodiscard]] std::size_t arrived_size(std::size_t read_bytes);
     boost::asio::awaitable<bool> hold_message(memory_demand demand, std::size_t read_bytes);
     [[nodiscard]] bool is_open() const noexcept;
     [[nodiscard]] bool pop_compressed_text();

@@ -22,6 +22,19 @@ boost::system::error_code websocket_transport::receive(std::size_t wanted_bytes)
     return {};
 }
 
+bool websocket_transport::read_ahead(std::size_t bytes) {
+    while (unread_input().size() < bytes) {
+        if (connection_->available() == 0) return false;
+        const std::size_t missing = std::min(bytes - unread_input().size(), scratch::bytes);
+        std::string input(connection_->read_now(missing).bytes);
+        if (input.empty()) return false;
+        const std::string earlier = input_.substr(std::exchange(consumed_bytes_, 0));
+        store_input(std::move(input));
+        input_.insert(0, earlier);
+    }
+    return true;
+}
+
 void websocket_transport::store_input(std::string input) {
     input_ = std::move(input);
     received_at_ = clock::now();

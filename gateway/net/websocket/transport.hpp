@@ -7,6 +7,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,10 +30,12 @@ public:
 
     [[nodiscard]] wire& connection() noexcept { return *connection_; }
 
-    /// The input that a read would get without waiting.
-    [[nodiscard]] std::size_t available() noexcept {
-        return unread_input().size() + connection_->available();
-    }
+    /// Moves arrived input from the socket to this object, and returns true once it has `bytes`. A
+    /// small receive buffer would keep the rest of a message from arriving. No read may be pending.
+    [[nodiscard]] bool read_ahead(std::size_t bytes);
+
+    /// The most that one read gives to Beast, which does not tell how much it has buffered.
+    std::size_t read_bytes_max = SIZE_MAX;
 
     template <typename Buffers, typename Handler>
     void async_read_some(const Buffers& buffers, Handler handler) {
@@ -44,7 +47,10 @@ public:
                                       : receive(boost::asio::buffer_size(buffers));
             if (ec == boost::asio::error::would_block)
                 return async_read_some(buffers, std::move(done));
-            done(ec, ec ? 0 : consume(boost::asio::buffer_copy(buffers, unread_input())));
+            done(
+                ec,
+                ec ? 0 : consume(boost::asio::buffer_copy(buffers, unread_input(), read_bytes_max))
+            );
         });
     }
 

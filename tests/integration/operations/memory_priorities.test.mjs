@@ -16,7 +16,7 @@ import { run } from "../../support/process.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { untilStalled } from "../../support/stalled_sockets.mjs";
 import { listedProblem, problemsOf } from "../../support/status.mjs";
-import { startWithClock } from "../../support/test_clock.mjs";
+import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
@@ -107,9 +107,11 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     await until(async () => (await heldBytes(gateway, "small_requests")) > 0.9 * budget, "the uploads to fill the budget");
 
     for (const perMessageDeflate of [false, true])
-      for (const bytes of [5000, 20_000]) {
-        const send = (client) => client.ask({ "@type": "Publish", stream: "small", payload: "x".repeat(bytes) });
-        assert.equal((await within(withWs(gateway, "", send, { perMessageDeflate }), "the publish", 30))["@type"], "Published");
+      for (const bytes of [8000, 60_000]) {
+        const send = (client) =>
+          Promise.all([1, 2, 3, 4, 5].map(() => client.ask({ "@type": "Publish", stream: "small", payload: "x".repeat(bytes) })));
+        const answers = await advanceUntil(gateway, withWs(gateway, "", send, { perMessageDeflate }), 3);
+        for (const answer of answers) assert.equal(answer["@type"], "Published");
       }
   });
 
