@@ -265,6 +265,7 @@ struct expiry_outcome {
     std::size_t closed_streams = 0;
     std::size_t processed = 0; // Also counts expiries that had become obsolete.
     bool has_more = false;     // The call has stopped at a limit.
+    bool is_read_only = false; // The database accepts no writes at present.
 };
 
 struct save_outcome {

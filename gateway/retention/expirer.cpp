@@ -60,10 +60,17 @@ void expirer::request_round() {
 boost::asio::awaitable<void> expirer::run_round() {
     has_work_ = false;
     rules_.outages.begin_round(present_moment());
+    // A round with nothing to do only reads, which does not show that a failure has ended.
+    if (std::exchange(has_failed_, true)) {
+        std::vector<store::lease_request> none;
+        co_await engine_.renew_leases(std::move(none), call_deadline());
+    }
     // If a renewal fails, expiring would delete the keys of connected writers.
     co_await update_leases();
-    if (rules_.configured()->is_applied) co_await expire();
-    rules_.outages.end_round(present_moment());
+    bool is_writable = true;
+    if (rules_.configured()->is_applied) is_writable = co_await expire();
+    has_failed_ = false;
+    if (is_writable) rules_.outages.end_round(present_moment());
 }
 
 boost::asio::awaitable<void> expirer::update_leases() {
@@ -89,7 +96,8 @@ boost::asio::awaitable<void> expirer::save_updates() {
     }
 }
 
-boost::asio::awaitable<void> expirer::expire() {
+/// Returns false if the database is read-only.
+boost::asio::awaitable<bool> expirer::expire() {
     store::expiry_request request{.limit = expiry_batch_size};
     const std::int64_t now = present_moment();
     if (const grace_period grace = rules_.outages.grace_at(now); now < grace.end)
@@ -98,6 +106,7 @@ boost::asio::awaitable<void> expirer::expire() {
     rules_.expired_keys += outcome.expired_keys;
     rules_.abandoned_streams += outcome.closed_streams;
     if (outcome.has_more) request_round();
+    co_return !outcome.is_read_only;
 }
 
 } // namespace streamld::retention

@@ -29,7 +29,7 @@ private:
     boost::asio::awaitable<void> run_round();
     boost::asio::awaitable<void> update_leases();
     boost::asio::awaitable<void> save_updates();
-    boost::asio::awaitable<void> expire();
+    boost::asio::awaitable<bool> expire();
 
     store::engine& engine_;
     lease_registry& leases_;
@@ -38,6 +38,7 @@ private:
     clock::time_point lapses_at_ = clock::time_point::max(); // The deadline of the current renewal.
     std::vector<store::lease_request> updates_; // The next round continues after a failure.
     bool has_work_ = false;
+    bool has_failed_ = false;
 };
 
 } // namespace streamld::retention

@@ -2,6 +2,7 @@
 
 #include "store/common/embedded_sql.hpp"
 
+#include <filesystem>
 #include <map>
 #include <sstream>
 
@@ -9,8 +10,8 @@ namespace streamld::store::postgres {
 
 namespace {
 
-std::string expand_file(const std::string& path, std::string_view variables) {
-    std::istringstream lines((std::string(embedded_sql(path))));
+std::string expand_file(const std::filesystem::path& path, std::string_view variables) {
+    std::istringstream lines((std::string(embedded_sql(path.native()))));
     std::string sql;
     bool is_active = true;
     for (std::string line; std::getline(lines, line);) {
@@ -20,8 +21,10 @@ std::string expand_file(const std::string& path, std::string_view variables) {
             is_active = !is_active;
         else if (line == "\\endif")
             is_active = true;
+        else if (is_active && line.starts_with("\\ir "))
+            sql += expand_file((path.parent_path() / line.substr(4)).lexically_normal(), {}) + '\n';
         else if (is_active)
-            sql += (line.starts_with("\\ir ") ? sql_file(line.substr(4)) : line) + '\n';
+            sql += line + '\n';
     }
     return sql;
 }

@@ -1,6 +1,6 @@
 #pragma once
-// The engine's SQL files, which are written for psql. Of its commands, they can use \ir with a path
-// relative to sql/, and \if, \else and \endif without nesting. Any thread.
+// The engine's SQL files, which are written for psql. Of its commands, they can use \ir, and \if,
+// \else and \endif without nesting. Any thread.
 
 #include <string>
 

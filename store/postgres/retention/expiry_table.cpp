@@ -85,8 +85,8 @@ expire_due(connection& db, const commit_hooks& hooks, expiry_request request, de
     if (request.since_outage) since_outage = request.since_outage->count();
     query pick(query_file("retention/pick_due_stream"), since_outage);
     const result picked = co_await ask_with_index_plans(db, std::move(pick), deadline);
-    const auto stream = picked.first<std::string>();
-    if (!stream) co_return expiry_outcome();
+    const auto [stream, is_read_only] = picked.one<std::optional<std::string>, bool>();
+    if (!stream || is_read_only) co_return expiry_outcome{.is_read_only = is_read_only};
 
     // A busy stream is nearly always locked, so skipping locked streams is not enough. Waiting
     // for only the first one cannot deadlock.

@@ -8,7 +8,7 @@ SELECT ARRAY(
         SELECT stream_id
         FROM streamld.key_expiry AS x
         WHERE
-\ir is_due_expiry.sql
+\ir ../sql/is_due_expiry.sql
         ORDER BY expires_at
         OFFSET 0
     ) AS x

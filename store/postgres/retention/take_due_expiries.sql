@@ -6,7 +6,7 @@ WITH locked AS (
     SELECT ctid, expires_at, coalesce(octet_length(owner), 0) AS bytes
     FROM streamld.key_expiry AS x
     WHERE stream_id = ANY ($2::bigint[]) AND
-\ir is_due_expiry.sql
+\ir ../sql/is_due_expiry.sql
     ORDER BY expires_at
     LIMIT $3
     FOR UPDATE SKIP LOCKED

@@ -17,11 +17,14 @@ struct due_expiry {
     std::string owner;
 };
 
-// ?1 is the time, and ?2 is expiry_request::since_outage or NULL.
+// ?1 is the time, and ?2 is expiry_request::since_outage or NULL. A search skips only so many rows
+// that wait for their writers.
 constexpr const char* select_due_expiries = R"(
     SELECT stream, key
     FROM streamld_key_expiry AS x
-    WHERE expires_at <= ?1 AND CASE
+    WHERE expires_at <= min(?1, CASE WHEN ?2 IS NULL THEN ?1 ELSE coalesce(
+        (SELECT expires_at FROM streamld_key_expiry ORDER BY expires_at LIMIT 1 OFFSET 50000), ?1) END
+    ) AND CASE
         WHEN ?2 IS NULL THEN 1
         WHEN key = '' THEN NOT EXISTS (SELECT 1 FROM streamld_stream WHERE id = x.stream AND created_at < (?1 - ?2) / 1000)
         ELSE (instr(owner, ' ') AND CAST(owner AS INTEGER) < ?1 - 2 * ?2) IS NOT 1

@@ -10,6 +10,7 @@ import { startClosedGateway } from "../../support/closed_gateway.mjs";
 import { operatorFile } from "../../support/credentials.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, publish, readAll, streamInfo } from "../../support/http.mjs";
+import { PostgresServer, psqlOk, usesPostgres } from "../../support/postgres.mjs";
 import { requestsTo } from "../../support/requests.mjs";
 import { bySql, setRule } from "../../support/retention.mjs";
 import { setSchema } from "../../support/schemas.mjs";
@@ -152,6 +153,25 @@ describe("after an outage", () => {
     for (const query of ["", "?each=line"])
       assert.match(assertProblem(await requestsTo(gateway).post("leased", "1", {}, query), 409, "stream-closed").detail, /abandoned/);
   });
+
+  // This takes real time, because a gateway takes only three seconds without a writable store for an outage.
+  if (usesPostgres)
+    test("during which the database was read-only, writers also get that time", async (t) => {
+      const server = await PostgresServer.create(t, { fsync: false });
+      const gateway = await startGateway(t, { store: server.url(), args: ["--abandon-timeout", "1h"] });
+      await lease(gateway, "leased", 3600);
+      await set(gateway, "jobs", "plain", "ttl=3600");
+
+      await server.configure({ default_transaction_read_only: "on" });
+      await until(async () => (await call(gateway, "POST", at("probe", "/events"), { body: "1" })).status === 503, "the outage");
+      const start = Date.now();
+      await until(() => Date.now() - start > 5000, "a long outage");
+      await psqlOk(server.url(), "BEGIN READ WRITE; UPDATE streamld.key_expiry SET expires_at = 0; COMMIT");
+      await server.configure({ default_transaction_read_only: "off" });
+
+      await reaches(gateway, "jobs", 2);
+      assert.equal(await isAbandoned(gateway, "leased"), false);
+    });
 
   test("of one gateway, another one that kept running does not wait", async (t) => {
     const first = await startGateway(t, { args: ["--abandon-timeout", "1s"] });

@@ -111,9 +111,10 @@ describe("query plans", { concurrency: true }, () => {
       "append/write_transaction.cpp: SCAN sqlite_schema", // The search for users' triggers.
       "append/write_transaction.cpp: SCAN sqlite_schema",
       "consumer_table.cpp: SCAN c", // All consumers.
-      "pattern_consumers.cpp: SCAN streamld_pattern_consumer", // Only when an administrator sets a rule with a guard.
       "read/reader.cpp: SCAN chain", // The staged events of one stream.
       "read/reader.cpp: SCAN chain",
+      "retention/expiry_table.cpp: SCAN streamld_key_expiry USING COVERING INDEX streamld_key_expiry_due", // Only 50,001 rows, after an outage.
+      "retention/inspection.cpp: SCAN streamld_pattern_consumer", // Only the first row.
       "retention/sweeper.cpp: SCAN s", // The code appends an indexed condition.
       "retention/sweeper.cpp: SCAN streamld_deleted USING COVERING INDEX streamld_deleted_changed", // Only 1,001 rows.
       "retention/sweeper.cpp: SCAN streamld_staged_event", // Only the first row.
