@@ -36,12 +36,13 @@ std::size_t count_invalid_bytes(std::string_view text) noexcept {
     return count;
 }
 
-/// Counts the different control characters, except those that programs send to a terminal.
+/// Counts the different control characters, except those that frame the messages of devices or
+/// that programs send to a terminal.
 std::size_t count_unusual_controls(std::string_view text) noexcept {
     std::bitset<' '> seen;
     for (const char each : text) {
         const auto byte = static_cast<unsigned char>(each);
-        if (byte < ' ' && (byte < '\a' || byte > '\x0F') && byte != '\x1B') seen[byte] = true;
+        if (byte < ' ' && (byte == 0 || byte > '\x0F') && byte != '\x1B') seen[byte] = true;
     }
     return seen.count();
 }
@@ -57,9 +58,10 @@ file_kind classify_file(std::string_view start) noexcept {
         return {file_kind::utf16};
     const std::size_t invalid = is_utf8(start) ? 0 : count_invalid_bytes(start);
     const std::size_t controls = count_unusual_controls(start);
-    // Text can begin with some of the signatures.
+    // Text can begin with some of the signatures, and most easily with this one.
+    const std::size_t evidence_min = start.starts_with("x^") ? 3 : 1;
     for (const auto& [signature, decompressor] : compression_signatures)
-        if (invalid + controls > 0 && start.starts_with(signature))
+        if (invalid + controls >= evidence_min && start.starts_with(signature))
             return {file_kind::compressed, decompressor};
     // A log can have binary output after its first line. Very short lines occur by chance.
     const std::string_view first_line = start.substr(0, start.find('\n', 3));

@@ -62,8 +62,8 @@ describe("publishEach", () => {
   });
 
   it("reports what was stored before a rejected event, and cancels the source", async (t) => {
-    const source = openResponse("text/plain");
-    source.write(`a\nb\n${"c".repeat(2000)}\n`);
+    const source = openResponse("application/x-ndjson");
+    source.write(`1\n2\n"${"c".repeat(2000)}"\n`);
     await assert.rejects(connect(t, gateway).publishEach("large", source.response), {
       code: "payload-too-large",
       stored: { count: 2, first: 1, last: 2 },

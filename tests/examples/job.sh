@@ -9,6 +9,8 @@
 retry_seconds=300 # How long to keep trying after the command has ended.
 lease_seconds=40  # How long the gateway waits for this script before it abandons the log and reports a failure.
 
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+
 warn() { echo "job.sh: $*" >&2; }
 is_running() { kill -0 "$1" 2>/dev/null; }
 log_bytes() { wc -c <"$job_dir/log"; }
@@ -203,7 +205,7 @@ if ! finish_recording || ! touch "$job_dir/complete"; then
 elif wait "$job_uploader"; then
   echo closed >&"$job_control"
 elif [[ -e $job_dir/failure ]]; then
-  warn "the log is incomplete: $(<"$job_dir/failure")"
+  warn "the log is incomplete: $(<"$job_dir/failure"); check STREAMLD_URL, STREAMLD_TOKEN, and that the stream is new"
 else
   warn "the log is incomplete: the upload was interrupted"
   exit "$status"

@@ -151,6 +151,11 @@ std::optional<std::string_view> event_splitter::next_line() {
 std::string_view event_splitter::first_piece(std::string_view line) const {
     constexpr std::size_t escape_bytes_max = 6;
     if (!divides_lines_ || (line.size() + 1) * escape_bytes_max <= payload_bytes_max_) return line;
+    if (line.size() < payload_bytes_max_ && store::is_utf8(line)) {
+        std::string quoted; // This is much faster than the search for a piece.
+        append_json_string(quoted, line);
+        if (quoted.size() <= payload_bytes_max_) return line;
+    }
     if (format_ == split_format::mixed && !is_within_line_ &&
         (line.size() > payload_bytes_max_ ? is_start_of_json(line.substr(0, payload_bytes_max_))
                                           : is_json_data(replace_invalid_utf8(line))))

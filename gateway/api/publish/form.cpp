@@ -77,11 +77,11 @@ bool contains_field(std::string_view value, bool is_last) {
     return false;
 }
 
-/// An `&` can only be in a string, so JSON that it has cut has an open string, object or array.
+/// An `&` can only be in a string, so JSON that it has cut has an open string or object.
 bool is_cut_json(std::string_view value) {
     const auto count = [value](char mark) { return std::ranges::count(value, mark); };
     return begins_like_json(value) && !store::check_json(value, store::json_depth_max) &&
-           (count('"') % 2 == 1 || count('{') + count('[') > count('}') + count(']'));
+           (count('"') % 2 == 1 || count('{') > count('}'));
 }
 
 [[noreturn]] void refuse_field(const query_pair& field, const std::string& cause) {
@@ -96,12 +96,15 @@ bool is_padded_base64(std::string_view text) {
     const std::string_view padding = text.substr(digits.size());
     const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
     return padding == "==" ||
-           (padding == "=" && text.size() % 4 == 0 && std::ranges::any_of(digits, is_capital));
+           (padding == "=" && text.size() % 4 == 0 && is_alphanumeric_or("+-_", digits) &&
+            std::ranges::count_if(digits, is_capital) > 1);
 }
 
 /// Returns false if the text is something else, and throws if it is a form with two readings.
 bool is_form(std::string_view text, std::size_t bytes_max) {
-    if (text.empty() || is_padded_base64(text)) return false;
+    // The command prompt of Windows passes single quotes on to curl.
+    const bool is_quoted = text.starts_with('\'') && text.ends_with('\'');
+    if (text.empty() || is_quoted || is_padded_base64(text)) return false;
     for (std::string_view rest = text; !rest.empty();) {
         const query_pair field = take_query_pair(rest);
         if (!field.has_value && field.name.empty()) continue;

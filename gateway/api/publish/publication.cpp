@@ -329,7 +329,9 @@ read_on_expiry(std::string_view name, std::string_view json, const store::append
         throw problem(
             kind::invalid_payload,
             subject + " is not valid JSON: " + check.fault + " at byte " +
-                std::to_string(check.at) + "; in a URL, percent-encode it"
+                std::to_string(check.at) +
+                "; a string needs double quotes, and a URL needs percent-encoding, as in "
+                "%22offline%22"
         );
     return std::make_shared<const std::string>(json);
 }
@@ -359,7 +361,8 @@ void check_payload(std::string_view json, const publication& wanted) {
         "a form is accepted only if its body is JSON, its only field is `payload` with a JSON "
         "value, or it is one line like a=1&b=2 with percent-encoded names: " +
             fault +
-            "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"
+            "; with curl, use --data-urlencode for a field, --json '{...}' for JSON, or specify "
+            "the type with -H 'Content-Type: ...'"
     );
 }
 

@@ -136,7 +136,8 @@ describe("a form", () => {
       ["x[0].y_z-1=a%26b%3D&first+name=caf%C3%A9&%22%0A=%00", '{"x[0].y_z-1":"a&b=","first name":"café","\\"\\u000a":"\\u0000"}'],
       ["&Free+(GB)=12&&it's*~!=&", `{"Free (GB)":"12","it's*~!":""}`],
       ["a=&=1&[0].id=2", '{"a":"","":"1","[0].id":"2"}'],
-      ["comment=", '{"comment":""}'],
+      ["Comment=", '{"Comment":""}'],
+      ["step=[1/3&n=1", '{"step":"[1/3","n":"1"}'],
       ["payload=hello", '{"payload":"hello"}'],
       ["one=YWJjZGU=&two=Basic YQ==&url=https://example.org/?id=7", '{"one":"YWJjZGU=","two":"Basic YQ==","url":"https://example.org/?id=7"}'],
       ['tag=[disk] full&data={"q":"a=1"}&n=1', '{"tag":"[disk] full","data":"{\\"q\\":\\"a=1\\"}","n":"1"}'],
@@ -154,7 +155,7 @@ describe("a form", () => {
 
   test("is not confused with damaged JSON or other text", async () => {
     const json = ["{temperature:21}", '{"query":"a=1&b=2"', "'{a=1}'", "payload={a:1}", "%7B%22a%22%3A1%7D=", "[1,2]=x"];
-    const text = ["hello", "a=1&b", "a=1\nb=2", "a%zz=1", "é=1", "cpu,host=a load=1", "YWJjZGU=", "YWJjZA=="];
+    const text = ["hello", "'a=1&b=2'", "a=1&b", "a=1\nb=2", "a%zz=1", "é=1", "cpu,host=a load=1", "YWJjZGU=", "YWJjZA=="];
     for (const body of [...json, ...text])
       assert.match(assertProblem(await post("not forms", body, form), 415, "unsupported-media-type", body).detail, /--json/);
     assert.match(assertProblem(await post("not forms", "a=1&unit=%B0C", form), 415, "unsupported-media-type").detail, /`unit`.*UTF-8/);

@@ -373,8 +373,13 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   async #write(stream: string, payload: string | undefined, options: PublishOptions) {
     this.#requireUrl();
     const { signal, close, idempotencyKey = this.#newKey(), ...rest } = options;
-    if (rest.untilDisconnect && (rest.key === undefined || rest.ttl !== undefined))
-      throw new TypeError("untilDisconnect needs a key, and cannot be combined with ttl");
+    if (
+      rest.untilDisconnect &&
+      (rest.key === undefined || rest.ttl !== undefined || rest.onExpiry !== undefined)
+    )
+      throw new TypeError(
+        "untilDisconnect needs a key, and cannot be combined with ttl or onExpiry",
+      );
     // Only a gateway that knows of ends must hear of them.
     const end = close && { close };
     // A replayed publish would not tie the key to the new connection.

@@ -65,8 +65,8 @@ export const explain = (reason: string, gateway: string, page = ""): string =>
     ? `${reason}; Chrome blocks access to the local network unless the page uses HTTPS and you allow it in the site settings`
     : reason;
 
-export function reasonOf(error: unknown): string {
+export const reasonOf = (error: unknown): string => {
   if (!(error instanceof TypeError)) return (error as Error).message;
   // Only Node says that fetch has failed at a redirect, and it does not give the target.
   return /redirect/.test(`${error.cause}`) ? "the URL redirects" : unreachable;
-}
+};
