@@ -141,6 +141,7 @@ emptied_tenants::guard_readers(std::vector<findings*> streams, std::int64_t now)
         return found->info.stream;
     });
     std::vector<std::string> names;
+    names.reserve(streams.size());
     for (const findings* found : streams)
         names.push_back(found->info.stream);
     const auto slowest = co_await find_slowest_(std::move(names));

@@ -151,6 +151,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
         return found->info.stream;
     });
     std::vector<std::string> names;
+    names.reserve(streams.size());
     for (const findings* found : streams)
         names.push_back(found->info.stream);
     const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
