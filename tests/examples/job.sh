@@ -188,16 +188,18 @@ exec {job_status}<>"$job_dir/status" # Also open for reading, so that a write ca
 trap 'kill -INT "$job_command"' INT
 trap 'kill -TERM "$job_command"' TERM
 trap 'kill -HUP "$job_command"' HUP
-# By default, a background command has no standard input, and ignores INT and QUIT.
-(trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_status}>&- {job_writer}>&- {job_reader}<&-) \
-  <&0 >&"$job_writer" 2>&1 &
-job_command=$!
-exec {job_writer}>&-
-# This loop polls, because bash can lose the command's status if a signal interrupts "wait".
-while is_running "$job_command"; do sleep 0.2; done 2>/dev/null
-trap : INT TERM HUP
-wait "$job_command" 2>/dev/null
-status=$?
+{
+  # By default, a background command has no standard input, and ignores INT and QUIT.
+  (trap - INT QUIT && exec -- "${@:2}" {job_control}>&- {job_status}>&- {job_writer}>&- {job_reader}<&-) \
+    <&0 >&"$job_writer" 2>&1 &
+  job_command=$!
+  exec {job_writer}>&-
+  # This loop polls, because bash can lose the command's status if a signal interrupts "wait".
+  while is_running "$job_command"; do sleep 0.2; done
+  trap : INT TERM HUP
+  wait "$job_command"
+  status=$?
+} 2>/dev/null # Bash would report a command that was killed.
 echo "$status" >&"$job_status"
 
 if ! finish_recording || ! touch "$job_dir/complete"; then
