@@ -249,7 +249,7 @@ describe("job.sh", { concurrency: 4 }, () => {
     for (const [target, sign] of targets) {
       test(`stores the last words of a command after ${signal} to ${target}`, async (t) => {
         const stream = `${signal} ${target}`;
-        const job = startJob(t, gateway, stream, `trap 'trap "" ${signal}; echo bye; exit 5' ${signal}; echo a; while :; do read -t 0.1; done`);
+        const job = startJob(t, gateway, stream, `trap 'stop=1' ${signal}; echo a; until [[ $stop ]]; do read -t 0.1; done; echo bye; exit 5`);
         await reachesHead(gateway, stream, 1);
 
         process.kill(sign * job.pid, signal);

@@ -28,11 +28,16 @@ const history = async (gateway, stream) => (await call(gateway, "GET", at(stream
 const shows = (gateway, stream, word) => until(async () => (await history(gateway, stream)).includes(word), `'${word}' in ${stream}`);
 const hides = (gateway, stream, word) => until(async () => !(await history(gateway, stream)).includes(word), `no '${word}' in ${stream}`);
 
+// On a busy machine, a dozen simultaneous commands would time out on SQLite's write lock.
+let lastCapture = Promise.resolve();
+
 /** Captures a new table by tenant. The tenant `a` has the row 1, whose text is "diary". */
 async function notes(gateway, table, ...options) {
   const { sql, capture, liveTable } = captureTools(gateway);
   await sql(`CREATE TABLE ${table} (id integer PRIMARY KEY, tenant text, body text); INSERT INTO ${table} VALUES (1, 'a', 'diary')`);
-  await capture(table, "--stream", `${table}.{tenant}`, "--columns", "id,body", ...options);
+  const start = () => capture(table, "--stream", `${table}.{tenant}`, "--columns", "id,body", ...options);
+  lastCapture = lastCapture.then(start, start);
+  await lastCapture;
   await shows(gateway, `${table}.a`, "diary");
 
   /** Returns when the earlier changes would have been compacted. */

@@ -124,7 +124,8 @@ test("psql prepares every query file with each combination of its variables", as
   const files = readdirSync(new URL("..", sources), { recursive: true }).filter((file) => /^(?!sql\/|capture\/).*\.sql$/.test(file));
   assert.ok(files.includes("read/read_pages.sql"));
   for (const file of files) {
-    const sql = read(sources, `../${file}`);
+    // psql reads this from its input, so it would look for an included file in the current directory.
+    const sql = read(sources, `../${file}`).replace(/^\\ir \.\.\/sql\/(.*)$/gm, (_, name) => read(sources, name));
     let variants = [`${sql}\nDEALLOCATE ${file.match(/(\w+)\.sql$/)[1]};\n`];
     for (const name of new Set(sql.match(/(?<=^\\if :)\w+/gm)))
       variants = variants.flatMap((variant) => ["on", "off"].map((value) => `\\set ${name} ${value}\n${variant}`));

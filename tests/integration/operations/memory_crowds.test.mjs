@@ -18,7 +18,7 @@ import { at, call, publish, publishBatch } from "../../support/http.mjs";
 import { metric, readMetrics, sum } from "../../support/metrics.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
-import { until } from "../../support/wait.mjs";
+import { until, workloadSeconds } from "../../support/wait.mjs";
 
 const limit = 192 * mebibyte;
 const count = 1000;
@@ -80,14 +80,18 @@ async function start(t, { isSecure }) {
 function untilQuiet(gateway) {
   let before = "";
   let repeats = 0;
-  return until(async () => {
-    const metrics = await readMetrics(gateway);
-    const progress = ["memory_reserved_bytes", "events_delivered_total", "refused_total"].map((name) => sum(metrics, `streamld_${name}`));
-    const now = `${progress} ${Math.round((await gateway.rss()) / mebibyte)}`;
-    repeats = now === before ? repeats + 1 : 0;
-    before = now;
-    return repeats === 10;
-  }, "the gateway to become quiet");
+  return until(
+    async () => {
+      const metrics = await readMetrics(gateway);
+      const progress = ["memory_reserved_bytes", "events_delivered_total", "refused_total"].map((name) => sum(metrics, `streamld_${name}`));
+      const now = `${progress} ${Math.round((await gateway.rss()) / mebibyte)}`;
+      repeats = now === before ? repeats + 1 : 0;
+      before = now;
+      return repeats === 10;
+    },
+    "the gateway to become quiet",
+    workloadSeconds,
+  );
 }
 
 async function measure(t, kind, transport, headers, eventBytes) {
