@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(streamld VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "Durable event gateway")
 
 # A project that takes this one into its own build (FetchContent, add_subdirectory) gets the store alone.
@@ -6,18 +6,25 @@ option(STREAMLD_PROGRAM "Build the gateway, not only the store" ${PROJECT_IS_TOP
 option(STREAMLD_TESTS "Build the test programs" ${PROJECT_IS_TOP_LEVEL})
 option(STREAMLD_WERROR "Treat warnings as errors" OFF)
 option(STREAMLD_SYSTEM_SQLITE "Build the program with the system's SQLite" OFF)
-option(STREAMLD_PORTABLE "Link Boost, RE2 and liburing statically if their archives are installed" OFF)
+option(STREAMLD_PORTABLE "Link libstdc++ statically, and Boost, RE2 and liburing if their archives are installed" OFF)
 set(STREAMLD_UNITY_SIZE 1000 CACHE STRING "The most source files that a unity build compiles as one")
 set(STREAMLD_EDITED_SOURCES "" CACHE STRING "Sources to compile outside their unity groups; ./dev maintains this list")
 set(STREAMLD_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 
 # ---------------------------------------------------------------- compiler
 
+# A cross compiler is exempt, because that of the release's arm64 executable can be one version behind.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "streamld requires GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "If you have since installed a newer one, delete the build directory."
+  )
+endif()
+
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug or Release" FORCE)
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -66,8 +73,6 @@ target_compile_options(
             -Wformat=2
             # Designated initialisers leave members at their defaults on purpose.
             -Wno-missing-field-initializers
-            # GCC 12 reports std::string's operator+ at -O2 (GCC bug 105651).
-            $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
             # What an assertion prints begins at this folder: every clone makes the same program, and takes
             # what the compiler made for another one.
             -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
@@ -196,12 +201,10 @@ endfunction()
 
 # ---------------------------------------------------------------- store
 
-# CMake 4.3 renamed this target, and warns about the old name.
-set(system_sqlite $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQLite::SQLite3>)
 # SQLite takes longest to compile. Its target comes first, so that Ninja starts it first.
 if(STREAMLD_SYSTEM_SQLITE)
   add_library(streamld_sqlite INTERFACE)
-  target_link_libraries(streamld_sqlite INTERFACE ${system_sqlite})
+  target_link_libraries(streamld_sqlite INTERFACE SQLite3::SQLite3)
 elseif(STREAMLD_PROGRAM)
   include(store/sqlite/amalgamation.cmake)
 endif()
@@ -233,15 +236,15 @@ target_include_directories(streamld_store SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS}
 set(has_own_sqlite $<BOOL:$<TARGET_PROPERTY:STREAMLD_OWN_SQLITE>>)
 target_link_libraries(
   streamld_store
-  INTERFACE $<BUILD_INTERFACE:$<IF:${has_own_sqlite},streamld_sqlite,${system_sqlite}>>
-            $<INSTALL_INTERFACE:${system_sqlite}>
+  INTERFACE $<BUILD_INTERFACE:$<IF:${has_own_sqlite},streamld_sqlite,SQLite3::SQLite3>>
+            $<INSTALL_INTERFACE:SQLite3::SQLite3>
 )
 
 # engine: Postgres
 target_link_libraries(streamld_store PRIVATE PkgConfig::libpq)
 
 target_include_directories(streamld_store PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>")
-target_compile_features(streamld_store PUBLIC cxx_std_20) # For programs of others that use it.
+target_compile_features(streamld_store PUBLIC cxx_std_23) # For programs of others that use it.
 # Asio is compiled once, in store/common/boost_asio_impl.cpp; everybody above must know that. Each coroutine is a piece of its
 # memory: glibc's aligned_alloc() does not take that from the thread's own cache, operator new does.
 target_compile_definitions(
@@ -304,6 +307,10 @@ endif()
 target_compile_definitions(streamld PRIVATE $<$<BOOL:${STREAMLD_STATIC}>:STREAMLD_STATIC>)
 target_link_libraries(streamld PRIVATE streamld_gateway streamld_options)
 target_link_options(streamld PRIVATE LINKER:-z,relro,-z,now)
+if(STREAMLD_PORTABLE)
+  # The compiler's runtime is newer than that of the distributions on which the program runs.
+  target_link_options(streamld PRIVATE -static-libstdc++ -static-libgcc)
+endif()
 set_target_properties(streamld PROPERTIES STREAMLD_OWN_SQLITE ON)
 install(TARGETS streamld COMPONENT program)
 if(PROJECT_IS_TOP_LEVEL)

@@ -6,7 +6,11 @@
 
 # ---------------------------------------------------------------- build
 
+# ./dev installs GCC, CMake and Node.js with micromamba, because Debian's are too old.
+FROM docker.io/mambaorg/micromamba:2 AS micromamba
+
 FROM debian:bookworm-slim AS source
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
 WORKDIR /src
 # The build dependencies change less often than the sources, so they have their own layer.
 COPY dev ./
@@ -28,9 +32,7 @@ RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/d
 # Runs the tests that need neither a browser nor a database server. ./dev test --all runs all tests.
 FROM source AS test
 COPY . .
-RUN ./dev build \
-    && cmake --build --preset release --target unit_tests contract_tests \
-    && ctest --preset release --label-regex 'unit|contract' --exclude-regex postgres
+RUN ./dev test '^(unit|contract)[.]' -- --exclude-regex postgres
 
 # ---------------------------------------------------------------- the proxies
 

@@ -3,8 +3,7 @@
 // it, and a coroutine goes on with its own executor, which may be a pool without a strand. What
 // fails throws store::error with a code of errors.hpp; errc::busy says that operation_timeout
 // passed first. Offsets count a stream's events from 1, times are seconds since 1970 (UTC), or
-// milliseconds where the name ends in _ms. With GCC 12, name each argument before you await a call:
-// it destroys temporaries in a co_await expression twice (bugs 95599 and 107288).
+// milliseconds where the name ends in _ms.
 
 #include "store/engine.hpp"
 #include "store/open_store.hpp"

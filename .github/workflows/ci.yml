@@ -38,7 +38,7 @@ jobs:
         if: github.ref_type == 'tag'
         run: grep -F "project(streamld VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
 
-      # ./dev uses it to install the tools that Debian 12 lacks.
+      # ./dev uses it to install GCC, CMake, Node.js and the other tools that Debian lacks.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -73,11 +73,15 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends git ca-certificates
+          apt-get install --yes --no-install-recommends git ca-certificates bzip2
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: tests/portability/serve_and_publish ./dev run
       - run: ./dev test --broad
 

@@ -17,7 +17,6 @@ struct payload_condition {
     std::string pointer; // A JSON Pointer.
     std::string value;   // A JSON scalar.
 
-    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const payload_condition&, const payload_condition&) = default;
 };
 
@@ -73,7 +72,6 @@ struct view_options {
     /// Checks the key and the conditions.
     [[nodiscard]] bool matches(const store::event_view& event) const;
 
-    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const view_options&, const view_options&) = default;
 };
 

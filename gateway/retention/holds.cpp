@@ -80,6 +80,7 @@ void hold_list::update(const findings& found, const decision& wanted, std::int64
 
 std::vector<std::string> hold_list::streams() const {
     std::vector<std::string> names;
+    names.reserve(holds_.size());
     for (const auto& [stream, tracked] : holds_)
         names.push_back(stream);
     return names;

@@ -30,7 +30,7 @@ public:
     }
 
     void end_round(std::int64_t now) noexcept {
-        // A slow round is no outage, but one that outlasts the deadline of a call was frozen.
+        // A round that takes much longer than its deadlines shows that the process was frozen.
         constexpr std::int64_t round_max_ms = 10'000;
         responded_at_ = std::min(now, round_began_at_ + round_max_ms);
     }

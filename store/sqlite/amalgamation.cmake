@@ -3,11 +3,12 @@
 # damage a database when two connections write while the log is copied back (mended in 3.51.3; SQLite's
 # manual, "The WAL-reset bug").
 
-set(package better-sqlite3-12.11.1)
+set(package better-sqlite3-13.2.0)
 set(package_sha512
-    76af40b40a608393c616d0733c54819771d94231e893981a40233ace1d989346929830acd426e7548f3f1e001242434ab16169b1e20ef5b7a0e71c696216c87c
+    67c43ff71fee3722b1035bf814da1dc88b51551c354de281ae68f7d89871851d1c78d70163ec0ca1bb7f06fecced3cf03c05e39d946d35a12c0139d465229665
 )
-set(folder "${PROJECT_BINARY_DIR}/sqlite")
+# All files in an npm package have the same time, so only another directory makes a build notice a new version.
+set(folder "${PROJECT_BINARY_DIR}/${package}")
 set(archive "${folder}/${package}.tgz")
 
 if(EXISTS "${archive}")

@@ -14,29 +14,20 @@ namespace asio = boost::asio;
 using streamld::store::event_store;
 using streamld::store::tx_handle;
 
-// Vectors and lambdas are stored in variables before each co_await, because GCC 12 can destroy the
-// temporaries of a co_await expression twice (bugs 95599 and 107288).
 asio::awaitable<void> place_order(tx_handle& tx, bool is_paid) {
-    std::vector<tx_handle::sql_value> create_parameters;
-    co_await tx.execute(
-        "CREATE TABLE IF NOT EXISTS shop_order (id INTEGER PRIMARY KEY)",
-        std::move(create_parameters)
-    );
-    std::vector<tx_handle::sql_value> insert_parameters;
-    co_await tx.execute("INSERT INTO shop_order DEFAULT VALUES", std::move(insert_parameters));
+    co_await tx.execute("CREATE TABLE IF NOT EXISTS shop_order (id INTEGER PRIMARY KEY)", {});
+    co_await tx.execute("INSERT INTO shop_order DEFAULT VALUES", {});
     co_await tx.publish_tx("orders", R"({"placed":true})");
     if (!is_paid) throw std::runtime_error("not paid");
 }
 
 asio::awaitable<bool> sell(event_store& store) {
     try {
-        auto unpaid = [](tx_handle& tx) { return place_order(tx, false); };
-        co_await store.transaction(std::move(unpaid));
+        co_await store.transaction([](tx_handle& tx) { return place_order(tx, false); });
     } catch (const std::runtime_error&) {
         std::cout << "the unpaid order was rolled back\n";
     }
-    auto paid = [](tx_handle& tx) { return place_order(tx, true); };
-    co_await store.transaction(std::move(paid));
+    co_await store.transaction([](tx_handle& tx) { return place_order(tx, true); });
     auto orders = store.stream_named("orders");
     // A subscription throws at a gap, whereas read_since() skips trimmed events.
     auto subscription = co_await orders.subscribe(0);

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
+#include <source_location>
 #include <string_view>
 
 namespace streamld::fuzz {
@@ -15,12 +16,10 @@ inline void require(
     bool is_so,
     const char* rule,
     std::string_view seen = "",
-    // clang-tidy 14 has no std::source_location.
-    const char* file = __builtin_FILE(),
-    int line = __builtin_LINE()
+    std::source_location place = std::source_location::current()
 ) {
     if (is_so) return;
-    std::fprintf(stderr, "%s:%d: broken rule: %s\n", file, line, rule);
+    std::fprintf(stderr, "%s:%u: broken rule: %s\n", place.file_name(), place.line(), rule);
     for (const char c : seen)
         std::fputc(c, stderr);
     std::abort();

@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 
-from sources import ROOT, cpp_files, require_llvm_14
+from sources import ROOT, cpp_files, require_llvm
 
 CLANG_FORMAT = os.environ.get("CLANG_FORMAT", "clang-format")
 CHECK = [CLANG_FORMAT, "--style=file", "--dry-run", "-Werror"]
@@ -19,7 +19,7 @@ def self_check():
 
 
 def main():
-    require_llvm_14(CLANG_FORMAT)
+    require_llvm(CLANG_FORMAT, 14)
     self_check()
     files = cpp_files("store", "gateway", "tests")
     command = [CLANG_FORMAT, "--style=file", "-i"] if "--fix" in sys.argv else CHECK

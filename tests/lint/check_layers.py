@@ -180,6 +180,8 @@ def faults_in(path, text):
     for call in re.finditer(r"shared\.engine\s*\.(\w+)", text):
         if folder.startswith("gateway/api") and call.group(1) not in UNLIMITED_OPERATIONS:
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: {call.group(1)}: read with exchange::read()"
+    for use in re.finditer(r"\basio::detached\b", text):
+        yield f"{path}:{text.count(chr(10), 0, use.start()) + 1}: asio::detached: let a nursery own the coroutine"
     if folder.startswith("store/") and not READS_BY_NUMBER.fullmatch(path):
         for call in COLUMN_BY_NUMBER.finditer(text):
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: read rows as a row type"

@@ -17,8 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from result_cache import run_cached
-from sources import ROOT, cpp_files, require_llvm_14
+from sources import ROOT, cpp_files, require_llvm
 
+CLANG_TIDY = "clang-tidy-22"
 BASELINE = "3046d72"
 LAST_FULL_CHECK = "cd9e696c"  # Every file has passed in the form that it has in this commit.
 BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
@@ -97,14 +98,16 @@ def check(group: str, names: list[str], commands: list[dict[str, str]]) -> bool:
     header_filter = "/(" + "|".join(name.replace(".", "[.]") for name in names) + ")$"
     options = ["--quiet", f"--config-file={ROOT / '.clang-tidy'}", f"--header-filter={header_filter}"]
     flags = compiler_flags(names[0], commands)
-    command = ["clang-tidy", *options, str(unit), "--", *flags]
+    # By default, Clang takes the standard library of the distribution's GCC, which is older.
+    library = Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True).strip()).parent.resolve()
+    command = [CLANG_TIDY, *options, str(unit), "--", f"--gcc-install-dir={library}", *flags]
     findings = run_cached(command, ["g++", *flags, str(unit)], BUILD, (ROOT / ".clang-tidy").read_text())
     print(findings, end="", flush=True)
     return not findings
 
 
 def main() -> int:
-    require_llvm_14("clang-tidy")
+    require_llvm(CLANG_TIDY, 22)
     try:
         exempt = exempt_files()
         changed = changed_files()

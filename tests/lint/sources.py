@@ -36,11 +36,11 @@ def blank(text):
     return IGNORED.sub(lambda match: re.sub(r"[^\n]", " ", match.group(0)), text)
 
 
-def require_llvm_14(tool):
+def require_llvm(tool, version):
     """Other versions format and judge the same code differently, so the lint is skipped with them, except in CI."""
-    if shutil.which(tool) and "version 14." in subprocess.check_output([tool, "--version"], text=True):
+    if shutil.which(tool) and f"version {version}." in subprocess.check_output([tool, "--version"], text=True):
         return
-    print(f"skipped: this check needs version 14 of {tool}, which Debian 12 has")
+    print(f"skipped: this check needs version {version} of {tool}, which Debian 12 has")
     sys.exit(1 if os.environ.get("STREAMLD_REQUIRE_TOOLS") == "1" else 0)
 
 

@@ -3,7 +3,7 @@
 // tools: git
 // load: long
 //
-// The store as a C++ library of another project, which says nothing of C++20 or of our folders: the example is built with
+// The store as a C++ library of another project, which says nothing of C++23 or of our folders: the example is built with
 // what the README of the store prints.
 
 import assert from "node:assert/strict";
@@ -32,7 +32,7 @@ describe("another project", () => {
     const project = join(folder, name);
     await mkdir(project);
     await copyFile(join(root, "tests/examples/outbox.cpp"), join(project, "outbox.cpp"));
-    const head = ["cmake_minimum_required(VERSION 3.25)", "project(shop CXX)"];
+    const head = ["cmake_minimum_required(VERSION 4.4)", "project(shop CXX)"];
     await writeFile(join(project, "CMakeLists.txt"), [...head, ...lines, ""].join("\n"));
     await runOk(cmake, "-G", "Ninja", "-S", project, "-B", join(project, "build"), ...options);
     return join(project, "build");

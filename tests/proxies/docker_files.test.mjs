@@ -26,7 +26,10 @@ describe("Dockerfile", () => {
     test(`stage ${stage.name} copies what exists, from stages before it`, () => {
       const before = stageNames.slice(0, index);
 
-      assert.ok(["debian:bookworm-slim", "scratch"].includes(stage.from) || before.includes(stage.from), stage.from);
+      assert.ok(
+        ["debian:bookworm-slim", "docker.io/mambaorg/micromamba:2", "scratch"].includes(stage.from) || before.includes(stage.from),
+        stage.from,
+      );
       for (const { stage: from, sources } of stage.steps.filter(({ word }) => word === "COPY")) {
         if (from) assert.ok(before.includes(from), `the stage ${from}`);
         else for (const source of sources) assert.ok(existsSync(join(project, source)), source);

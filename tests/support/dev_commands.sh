@@ -67,7 +67,7 @@ report_results() {
 lint_text() {
     local status=0 script
     say "linting"
-    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts check_sql_revision check_version; do
+    for script in check_format check_comments check_documents check_reference check_layers check_scripts check_sql_revision check_version; do
         python3 "tests/lint/$script.py" || status=1
     done
     (cd web && npm run --silent check) || status=1
@@ -86,28 +86,17 @@ lint_workflow() {
 # Huge pages make clang-tidy faster.
 lint_cpp() { configure dev && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 python3 tests/lint/check_tidy.py "$@"; }
 
-lint_gcc_14() { [[ -z ${STREAMLD_GCC_14:-} ]] || python3 tests/lint/check_compiler.py "$STREAMLD_GCC_14"; }
-
-lint_with_compilers() {
-    local status=0
-    lint_gcc_14 || status=1
-    lint_cpp "$@" || status=1
-    return $status
-}
-
 lint_except_cpp() {
     stage "lint: set-up" setup_full_lint
     stage "lint: text" lint_text
     stage "lint: the types of the example" web/tenants-example/node_modules/.bin/tsc --project web/tenants-example
     lint_workflow || failures+=("lint: the GitHub workflow")
-    [[ -n ${STREAMLD_GCC_14:-} ]] || skipped+=("the check with GCC 14 needs micromamba, or the compiler's path in STREAMLD_GCC_14")
 }
 
 # full_lint [--all]
 full_lint() {
     lint_except_cpp
-    stage "release: configure" configure release
-    stage "lint: GCC 14 and clang-tidy" lint_with_compilers "$@"
+    stage "lint: clang-tidy" lint_cpp "$@"
 }
 
 command_lint() {
@@ -197,9 +186,9 @@ test_everything() {
     start_in_idle_time build_targets asan
     $has_release && stage "release: tests" run_tests release -L build:release
     stage "asan: build, the part after the release tests" finish_idle_job || has_asan=false
-    start_in_idle_time lint_with_compilers
+    start_in_idle_time lint_cpp
     $has_asan && stage "asan: tests" run_tests asan -L build:asan
-    stage "lint: GCC 14 and clang-tidy, the part after the asan tests" finish_idle_job
+    stage "lint: clang-tidy, the part after the asan tests" finish_idle_job
 }
 
 # A failed lint, compilation or test does not end the run, so that one report shows every fault.

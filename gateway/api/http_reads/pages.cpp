@@ -191,7 +191,6 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     opened_read opened = co_await open_read(request, std::move(wanted), format);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
     const page_options options{format, limit, wait};
-    // GCC 14.2 crashes if this choice is stored in a function pointer.
     auto polling = opened.request.pattern ? poll_pattern(request, std::move(opened), options)
                                           : poll_stream(request, std::move(opened), options);
     co_return co_await std::move(polling);

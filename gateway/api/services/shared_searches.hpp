@@ -19,7 +19,6 @@ struct search_key {
     feed_key feed;
     std::vector<std::string> granted;
 
-    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const search_key&, const search_key&) = default;
 };
 

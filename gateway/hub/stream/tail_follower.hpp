@@ -36,7 +36,6 @@ private:
     struct tail_input {
         std::string stream;
         wire_format format;
-        // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
         friend auto operator<=>(const tail_input&, const tail_input&) = default;
     };
 

@@ -15,7 +15,6 @@ struct tail_format : wire_format {
 
     tail_format() = default;
 
-    // GCC 12 miscompiles a default argument for `wanted` in a co_await expression (bug 107288).
     tail_format(wire_format format) noexcept : wire_format(format) {}
 
     tail_format(wire_format format, const view_options& wanted) : wire_format(format) {

@@ -49,6 +49,7 @@ find_newest_queued(connection& db, std::string stream, std::string through, dead
     co_return newest.one<std::string>();
 }
 
+// NOLINTNEXTLINE(readability-function-size): each parameter is a dependency.
 capture_relay::capture_relay(
     engine_loop& loop,
     pool& connections,

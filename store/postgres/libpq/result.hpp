@@ -14,8 +14,8 @@ struct pg_result;
 
 namespace streamld::store::postgres {
 
-/// Names a statement in an error, by the place that reads its rows. Clang 14 lacks
-/// std::source_location.
+/// Names a statement in an error, by the place that reads its rows. std::source_location has the
+/// whole signature instead of the function's name.
 struct call_site {
     const char* function;
     const char* file;

@@ -63,6 +63,7 @@ std::string index_conflict_sql(
         index.words.push_back(*column);
     }
     std::vector<std::string> conditions;
+    conditions.reserve(collations.size());
     for (std::size_t at = 0; at < collations.size(); ++at)
         conditions.push_back(
             "(" + index.terms.at(at) + ") = (SELECT " + index.terms.at(at) + " FROM " +
