@@ -2,7 +2,6 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import ts from "typescript";
 import * as forms from "./forms.mjs";
 
 /** JSON with each short value on one line. */
@@ -18,6 +17,22 @@ function printed(value, indent = "") {
   return isList ? `[\n${lines}\n${indent}]` : `{\n${lines}\n${indent}}`;
 }
 
+/** Returns the offsets of the object at `path` in a JSON text. */
+function findObject(text, path) {
+  // A token is a brace or a string. A property name includes the brace that opens its value.
+  const tokens = text.matchAll(/("(?:[^"\\]|\\.)*")(?:\s*:\s*\{)?|[{}]/g);
+  const open = [];
+  for (const { 0: token, 1: name, index } of tokens) {
+    const end = index + token.length;
+    if (token.endsWith("{")) open.push({ name: name && JSON.parse(name), start: end - 1 });
+    if (token !== "}") continue;
+    const names = open.slice(1).map(({ name }) => name);
+    const { start } = open.pop();
+    if (isDeepStrictEqual(names, path)) return { start, end };
+  }
+  throw new Error(`${path.join("/")} is not an object in the description`);
+}
+
 /** The rest of a description is written by hand, and keeps its layout. */
 function withSchema(text, { path, schema }) {
   const steps = ["components", ...path];
@@ -26,11 +41,8 @@ function withSchema(text, { path, schema }) {
   if (!present)
     throw new Error(`the description needs a place for ${steps.join("/")}: put {} there`);
   if (isDeepStrictEqual(present, JSON.parse(wanted))) return text;
-  const { pos, end } = steps.reduce(
-    (node, step) => node.properties.find(({ name }) => name.text === step).initializer,
-    ts.parseJsonText("description.json", text).statements[0].expression,
-  );
-  return `${text.slice(0, pos)} ${wanted}${text.slice(end)}`;
+  const { start, end } = findObject(text, steps);
+  return text.slice(0, start) + wanted + text.slice(end);
 }
 
 const documents = "gateway/api/site/documents";
