@@ -62,7 +62,7 @@ async function readBefore(
   limit: number,
 ): Promise<readonly Envelope[]> {
   let events: readonly Envelope[] = [];
-  for (let end = before; end > 1 && events.length < limit; ) {
+  for (let end = before; end > 1 && events.length < limit;) {
     const page = await ask({ before: end, limit: limit - events.length });
     events = [...page.events, ...events];
     // A full page that starts at the oldest event is complete, so only the next page reports the trim.

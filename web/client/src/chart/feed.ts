@@ -295,7 +295,7 @@ export class Feed {
     // A function that invents a `sub` for each token must not cause one load after another.
     const hasOneUser = this.#requests.subject === this.subject;
     let size = first.storedAt.length;
-    for (let due = 0; size < sampleSize && due < sampleSize; ) {
+    for (let due = 0; size < sampleSize && due < sampleSize;) {
       await pause(250, signal);
       if (this.#received < due) continue;
       const received = this.#received;

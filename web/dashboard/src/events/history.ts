@@ -48,7 +48,7 @@ export async function readAfter(
   told: Told = () => {},
 ): Promise<Page> {
   let incomplete: Incomplete;
-  for (let from = after; ; ) {
+  for (let from = after; ;) {
     const page = await readRows(wanted, { after: from }, signal);
     incomplete = addLosses(incomplete, page);
     if (!(wanted.search || isFiltered(wanted)) || page.rows.length > 0 || page.to >= page.head)
@@ -65,7 +65,7 @@ export async function readBefore(
   signal: AbortSignal,
   told: Told = () => {},
 ): Promise<Page> {
-  for (let end = before; ; ) {
+  for (let end = before; ;) {
     const page = await readRows(wanted, { before: end }, signal);
     if (page.rows.length > 0 || page.from <= (page.oldestAvailable ?? Infinity)) {
       const omitted = page.rows.at(-wanted.limit - 1);

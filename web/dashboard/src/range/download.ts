@@ -77,7 +77,7 @@ async function readLines(
   if (answer.status === 409) failAsInterrupted();
   if (!answer.ok || !answer.body) throw await problemOf(answer);
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ""; ; ) {
+  for (let rest = ""; ;) {
     const { done, value = "" } = await reader.read().catch(failAsInterrupted);
     if (done && rest) failAsInterrupted();
     const text = rest + value;
