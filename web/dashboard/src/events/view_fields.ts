@@ -46,7 +46,7 @@ export function viewFields(route: EventsRoute): {
     form.hidden = !isOpen;
     toggle.setAttribute("aria-expanded", String(isOpen));
   };
-  const toggle = button("button", "Filters", () => show(form.hidden));
+  const toggle = button("button", "Filters", () => show(Boolean(form.hidden)));
   show(Boolean(route.keyPrefix || route.where || route.conflate));
   return { toggle, form };
 }
