@@ -3,9 +3,9 @@
 import { readFileSync } from "node:fs";
 import querystring from "node:querystring";
 import jwt from "jsonwebtoken";
-import { isPostgres, type Sql } from "./database.js";
-import { HttpError } from "./http_error.js";
-import { setting } from "./settings.js";
+import { isPostgres, type Sql } from "./database.ts";
+import { HttpError } from "./http_error.ts";
+import { setting } from "./settings.ts";
 
 const secret = readFileSync(setting("JWT_KEY_FILE"));
 

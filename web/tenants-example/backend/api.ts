@@ -1,11 +1,11 @@
 // The routes that the page calls. They only change tables, and the captures publish the changes.
 
 import { Router } from "express";
-import { requireAdmin, requireMember, revokeTokens, signToken } from "./access.js";
-import { transaction } from "./database.js";
-import { HttpError } from "./http_error.js";
-import { logIn, userOf } from "./login.js";
-import { setting } from "./settings.js";
+import { requireAdmin, requireMember, revokeTokens, signToken } from "./access.ts";
+import { transaction } from "./database.ts";
+import { HttpError } from "./http_error.ts";
+import { logIn, userOf } from "./login.ts";
+import { setting } from "./settings.ts";
 
 export const api = Router();
 

@@ -1,8 +1,8 @@
 // Transactions on Postgres or SQLite. Your application needs only one of the two.
 
-import { DatabaseSync } from "@photostructure/sqlite";
+import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
-import { setting } from "./settings.js";
+import { setting } from "./settings.ts";
 
 /** Runs a statement with the parameters $1, $2 and so on, and returns its rows. */
 export type Sql = <Row>(text: string, ...values: (string | number)[]) => Promise<Row[]>;
@@ -25,8 +25,10 @@ function openPostgres() {
 
 function openSqlite() {
   const database = new DatabaseSync(store.replace(/^sqlite:/, ""), { timeout: 5000 });
-  const sql: Sql = async (text, ...values) =>
-    database.prepare(text).all(Object.fromEntries(values.map((value, i) => [`$${i + 1}`, value])));
+  const sql: Sql = async <Row>(text: string, ...values: (string | number)[]) => {
+    const parameters = Object.fromEntries(values.map((value, i) => [`$${i + 1}`, value]));
+    return database.prepare(text).all(parameters) as Row[];
+  };
   // There is one connection, so each transaction waits for the previous one.
   let previous: Promise<unknown> = Promise.resolve();
   return <Result>(work: Work<Result>) => {

@@ -3,7 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import type { Request } from "express";
-import { HttpError } from "./http_error.js";
+import { HttpError } from "./http_error.ts";
 
 const usersBySession = new Map<string, string>();
 

@@ -1,9 +1,8 @@
 // Serves the page and its API. It listens only on loopback, because the login has no password.
 
-import { fileURLToPath } from "node:url";
 import express, { type ErrorRequestHandler } from "express";
-import { api } from "./api.js";
-import { setting } from "./settings.js";
+import { api } from "./api.ts";
+import { setting } from "./settings.ts";
 
 const port = Number(setting("PORT"));
 
@@ -14,7 +13,7 @@ const sendError: ErrorRequestHandler = (error, _request, response, _next) => {
 };
 
 express()
-  .use(express.static(fileURLToPath(new URL("page", import.meta.url))))
+  .use(express.static(`${import.meta.dirname}/../dist/page`))
   .use("/api", express.json(), api)
   .use(sendError)
   .listen(port, "127.0.0.1", (error) => {

@@ -1,6 +1,6 @@
 // Creates the tables, and inserts the sample rows that are missing.
 
-import { type Sql, transaction } from "./database.js";
+import { type Sql, transaction } from "./database.ts";
 
 async function setUp(sql: Sql) {
   await sql(`CREATE TABLE IF NOT EXISTS members (
