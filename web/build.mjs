@@ -6,11 +6,10 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { buildDashboard } from "./dashboard/build.mjs";
 
-const folder = fileURLToPath(new URL(".", import.meta.url));
+const folder = import.meta.dirname;
 
 const tarball = packClient();
 await buildDashboard();
@@ -50,10 +49,9 @@ function readModule(name) {
 }
 
 function filesIn(path) {
-  return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
-    const file = join(path, entry.name);
-    return entry.isDirectory() ? filesIn(file) : [file];
-  });
+  return readdirSync(path, { withFileTypes: true, recursive: true })
+    .filter((entry) => !entry.isDirectory())
+    .map((entry) => join(entry.parentPath, entry.name));
 }
 
 // What has not changed is left as it is, so that the gateway is not linked again.

@@ -3,12 +3,11 @@
 // it needs, and is loaded once for all of them.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { minify } from "terser";
 import { uplotPlugin } from "./uplot_plugin.mjs";
 
-const folder = fileURLToPath(new URL(".", import.meta.url));
+const folder = import.meta.dirname;
 const settings = {
   absWorkingDir: folder,
   outdir: "dist",
@@ -20,7 +19,7 @@ const settings = {
 
 export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
-  await shrink(`${folder}dist/index.js`);
+  await shrink(`${folder}/dist/index.js`);
   await buildExtras("esm", ".js");
   await buildServedExtras();
   await buildChart("chart", "./index.js");
@@ -55,7 +54,7 @@ async function shrink(path) {
   writeFileSync(`${path}.map`, map);
 }
 
-/** The same for programs that load it by require(). Only the npm package has it. */
+/** The same in CommonJS, for loaders such as Jest whose require() rejects ES modules. Only the npm package has it. */
 export async function buildForRequire() {
   const outExtension = { ".js": ".cjs" };
   await build({ ...settings, entryPoints: ["src/index.ts"], format: "cjs", outExtension });

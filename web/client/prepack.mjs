@@ -3,18 +3,18 @@
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { dirname } from "node:path";
 
-const web = fileURLToPath(new URL("..", import.meta.url));
+const web = dirname(import.meta.dirname);
 const compiler = "node_modules/typescript/bin/tsc";
 
-if (!existsSync(`${web}${compiler}`)) run("npm", "ci", "--include=dev", "--prefer-offline");
+if (!existsSync(`${web}/${compiler}`)) run("npm", "ci", "--include=dev", "--prefer-offline");
 run(process.execPath, compiler, "--build", "--force", "client");
 const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
 await buildForRequire();
 const changelog = "CHANGELOG.md";
-copyFileSync(`${web}../${changelog}`, `${web}client/dist/${changelog}`);
+copyFileSync(`${web}/../${changelog}`, `${web}/client/dist/${changelog}`);
 const entryPoints = ["index", "store", "collection", "react"];
 for (const name of [
   ...entryPoints,

@@ -2,11 +2,10 @@
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { uplotPlugin } from "../client/uplot_plugin.mjs";
 
-const folder = fileURLToPath(new URL(".", import.meta.url));
+const folder = import.meta.dirname;
 const site = join(folder, "dist/site");
 
 export async function buildDashboard() {
