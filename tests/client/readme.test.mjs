@@ -10,18 +10,25 @@ import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { sharedGateway } from "../support/gateway.mjs";
 
 const run = promisify(execFile);
-const web = fileURLToPath(new URL("../../web", import.meta.url));
+const web = join(import.meta.dirname, "../../web");
 const package_ = join(web, "client");
 const readme = await readFile(join(package_, "README.md"), "utf8");
 const pages = ["client", "client-subscriptions", "client-views"];
 const reference = (await Promise.all(pages.map((name) => readFile(join(web, `../docs/reference/${name}.md`), "utf8")))).join("");
 const examples = [...(readme + reference).matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
+
+/** The project's compiler emits the declarations, and applications also read them with TypeScript 5. */
+const compilers = [web, join(web, "../tests")].map((path) => join(path, "node_modules/typescript/bin/tsc"));
+
+async function assertCompiles(cwd, ...args) {
+  for (const compiler of compilers)
+    await run(process.execPath, [compiler, ...args], { cwd }).catch((error) => assert.fail(`${error.message}${error.stdout}`));
+}
 
 describe("the README and the reference of the client", () => {
   const gateway = sharedGateway();
@@ -63,6 +70,10 @@ describe("the README and the reference of the client", () => {
     assert.ok(Math.abs(compressed.length / 1000 - Number(kilobytes)) < 1, `the client has ${compressed.length} bytes`);
   });
 
+  it("has its types checked by TypeScript 5 too", async () => {
+    assert.match((await run(process.execPath, [compilers[1], "--version"])).stdout, /^Version 5\./);
+  });
+
   it("has types that a strict compiler takes, in modules of both kinds", async () => {
     const [, code] = examples[0];
     const status = 'export const status: import("@streamld/client").ConnectionStatus = client.status;\n';
@@ -70,10 +81,9 @@ describe("the README and the reference of the client", () => {
     await writeFile(join(folder, "typed.cts"), `import { createClient } from "@streamld/client";\nconst client = createClient();\n${status}`);
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.ts"));
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.cts"));
-    const compiler = join(web, "node_modules/typescript/bin/tsc");
     const options = ["--noEmit", "--strict", "--skipDefaultLibCheck", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
 
-    await assert.doesNotReject(run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts"], { cwd: folder }));
+    await assertCompiles(folder, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts");
   });
 
   it("has a chart element that a server can import, and that a bundler keeps", async () => {
@@ -97,16 +107,16 @@ describe("the README and the reference of the client", () => {
     await writeFile(join(app, "chart.tsx"), code);
     const options = ["--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--jsx", "react-jsx"];
 
-    await run(process.execPath, [join(web, "node_modules/typescript/bin/tsc"), ...options, "chart.tsx"], { cwd: app });
+    await assertCompiles(app, ...options, "chart.tsx");
   });
 
   it("has a collection whose types TanStack DB takes", async () => {
     const [, code] = /```ts\n(.*?)```/s.exec(reference);
-    await symlink(fileURLToPath(new URL("../node_modules/@tanstack", import.meta.url)), join(folder, "node_modules/@tanstack"));
+    await symlink(join(import.meta.dirname, "../node_modules/@tanstack"), join(folder, "node_modules/@tanstack"));
     await writeFile(join(folder, "todos.ts"), `${code}todos.get(1)?.text.trim();\n// @ts-expect-error: no text\ntodos.insert({ id: 1 });\n`);
     const options = ["--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022"];
 
-    await assert.doesNotReject(run(process.execPath, [join(web, "node_modules/typescript/bin/tsc"), ...options, "todos.ts"], { cwd: folder }));
+    await assertCompiles(folder, ...options, "todos.ts");
   });
 
   /** The first example, on a stream of its own. */
