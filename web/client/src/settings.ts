@@ -66,8 +66,6 @@ function transportsOf(options: ClientOptions, base: string): Transport[] {
   // A ticket authorizes no poll.
   if (transport === "auto" && !ticket) transports.push("polling");
   if (transports.length === 0)
-    throw new TypeError(
-      "WebSocket is not available; set the WebSocket option to the class from the ws package",
-    );
+    throw new TypeError("WebSocket is not available; set the WebSocket option");
   return transports;
 }

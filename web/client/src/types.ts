@@ -545,10 +545,7 @@ export interface ClientOptions {
   readonly ticket?: () => string | Promise<string>;
   /** `auto` (the default) uses the first of WebSocket, SSE and polling that delivers. */
   readonly transport?: "auto" | "websocket" | "sse";
-  /**
-   * The WebSocket class to use, such as that of the `ws` package. In Node before version 22, the client otherwise uses
-   * SSE.
-   */
+  /** The WebSocket class to use, such as that of the `ws` package. The default is the global `WebSocket`. */
   readonly WebSocket?: unknown;
   /** The function to use for HTTP requests. The default is the global `fetch`. */
   readonly fetch?: typeof fetch;
