@@ -27,7 +27,7 @@ try {
   await setRule(gateway, "table", { count: keys, keepLatest: true });
   const headers = { "content-type": "application/x-ndjson; profile=envelope" };
   const began = performance.now();
-  for (let done = 0; done < updates; ) {
+  for (let done = 0; done < updates;) {
     const body = Array.from({ length: batch }, (_, i) => update(done + i)).join("\n");
     assert.equal((await call(gateway, "POST", "/streams/table/events", { headers, body })).status, 201);
     done += batch;

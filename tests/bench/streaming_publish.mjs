@@ -13,7 +13,7 @@ const linesEach = Math.ceil((rate * seconds) / writers);
 
 async function paced(uploads) {
   const began = performance.now();
-  for (let sent = 0; sent < linesEach; ) {
+  for (let sent = 0; sent < linesEach;) {
     await pause(1);
     const due = Math.min(linesEach, Math.floor((((performance.now() - began) / 1000) * rate) / writers));
     if (due > sent) for (const upload of uploads) upload.write(line.repeat(due - sent));

@@ -58,7 +58,7 @@ describe("Postgres is killed", () => {
     const gateway = await startGateway(t, { store: server.url() });
     const load = new Load(chance);
 
-    for (let kills = 0; kills < amounts.serverKills; ) {
+    for (let kills = 0; kills < amounts.serverKills;) {
       await load.runInto(gateway, chance.between(10, 60), async () => {
         await killServer(server);
         kills += 1;

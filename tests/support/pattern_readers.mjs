@@ -12,7 +12,7 @@ export function brief(item) {
 
 const byRequests = (transport, options) => async (gateway, match, after) => {
   const messages = [];
-  for (let position = after; ; ) {
+  for (let position = after; ;) {
     const { items } = await readResponse(gateway, transport, { match, after: position, ...options });
     const last = items.pop();
     assert.equal(last?.type, "position", JSON.stringify(last));
@@ -27,7 +27,7 @@ async function untilCaughtUp(gateway, transport, request) {
   try {
     assert.equal((await inbox.next()).type, "open");
     if (transport === "WebSocket") assert.equal((await inbox.next()).message["@type"], "Subscribed");
-    for (const items = []; ; ) {
+    for (const items = []; ;) {
       const { type, message, position, caughtUp, sse } = await inbox.next();
       if (sse) assert.equal(position, sse.id);
       if (caughtUp) return { items, position };

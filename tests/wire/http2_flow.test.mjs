@@ -114,7 +114,7 @@ describe("HTTP/2 flow control", () => {
     await client.upload(client.request(publishFields("unfinished")), "x".repeat(500_000));
     // A long-poll never reads its body. Together, these bodies fill the initial window of the connection.
     await client.roundTrip();
-    for (let left = defaultWindow + client.stream(0).credit; left > 0; ) {
+    for (let left = defaultWindow + client.stream(0).credit; left > 0;) {
       const unread = client.request(requestFields("GET", at("silent", "/events?after=0&wait=60")));
       const length = Math.min(left, client.serverSettings.INITIAL_WINDOW_SIZE ?? defaultWindow);
       await client.upload(unread, "x".repeat(length));

@@ -28,7 +28,7 @@ async function positionAt(site, entry) {
 async function whileConsuming(site, work) {
   let isDone = false;
   const consume = async (position) => {
-    for (let next = position; !isDone; ) {
+    for (let next = position; !isDone;) {
       await save(site, next);
       await pause(saveEveryMs);
       ({ next } = await ask(site, "GET", `/events?match=${prefix}*&after=${next}&limit=1000`));

@@ -16,7 +16,7 @@ function changed(content, changes) {
 function bySector(change) {
   if (change.call === "truncate") return [change];
   const parts = [];
-  for (let from = 0; from < change.bytes.length; ) {
+  for (let from = 0; from < change.bytes.length;) {
     const offset = change.offset + from;
     const to = from + sector_bytes - (offset % sector_bytes);
     parts.push({ call: "write", offset, bytes: change.bytes.subarray(from, to) });

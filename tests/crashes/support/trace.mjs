@@ -3,7 +3,7 @@
 /** The calls in a trace's bytes: {call, target, offset, bytes}. One that a kill has cut short is left out: it never returned. */
 export function parseTrace(trace) {
   const calls = [];
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const lineEnd = trace.indexOf("\n", from);
     if (lineEnd < 0) return calls;
     const [call, target, offset, size] = trace.toString("latin1", from, lineEnd).split(" ");

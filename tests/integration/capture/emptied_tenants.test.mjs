@@ -241,6 +241,6 @@ describe("a tenant's stream", { concurrency: true }, () => {
     }, "the compaction at all gateways");
 
     for (const reader of readers) assert.equal((await receive(reader, head)).at(-1).sequence, head);
-    for (const reader of conflated) for (let last = 0; last < head; ) last = (await receive(reader, 1))[0].sequence;
+    for (const reader of conflated) for (let last = 0; last < head;) last = (await receive(reader, 1))[0].sequence;
   });
 });

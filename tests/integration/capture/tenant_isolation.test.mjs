@@ -220,7 +220,7 @@ test(`each tenant's reader ends with exactly its rows or is told, and never rece
     },
   };
   await until(() => readers.every(({ subscription }) => subscription.state === "live"), "the first rows");
-  for (const left = new Set(Object.keys(steps)); left.size > 0; ) {
+  for (const left = new Set(Object.keys(steps)); left.size > 0;) {
     const step = model.pick([...left]);
     left.delete(step);
     await steps[step]();

@@ -174,7 +174,7 @@ test("read prints events whole through connections that break", async (t) => {
   const proxy = await CutProxy.open(t, gateway);
   const reading = start(t, "read", "long", "--json", "--url", proxy.base);
   const numbers = [];
-  for (let cuts = 0; numbers.length < 50_000; ) {
+  for (let cuts = 0; numbers.length < 50_000;) {
     numbers.push(JSON.parse(await reading.lines.next("an event")).sequence);
     if (cuts < 3 && numbers.length > cuts * 2000) {
       proxy.cut();

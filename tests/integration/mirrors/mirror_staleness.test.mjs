@@ -33,7 +33,7 @@ async function subscribe(t, gateway, source) {
 
 /** Returns the number of events that precede the next staleness signal, which must have this value. */
 async function eventsBefore(reader, stale) {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const message = JSON.parse((await reader.next()).data);
     if (message.event?.payload) count += 1;
     if (message["@type"] !== "Staleness") continue;

@@ -67,7 +67,7 @@ describe("a backward page", () => {
 
     test(`${stream}: the previous pages have all earlier events`, async () => {
       const events = [];
-      for (let after = head; after > 0; ) {
+      for (let after = head; after > 0;) {
         const page = await read(stream, `before=${after + 1}`);
         events.unshift(...page.events);
         after = page.after;

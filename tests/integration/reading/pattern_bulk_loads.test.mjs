@@ -37,7 +37,7 @@ function load(gateway, streams, payload) {
 
 /** The events before the one whose payload is "end". */
 async function receive(client, payload) {
-  for (const events = []; ; ) {
+  for (const events = []; ;) {
     const { event } = await client.typed("ReplicationFrame");
     if (event.payload === "end") return events;
     assert.ok(event.payload === payload, `the payload of ${brief(event)}`);

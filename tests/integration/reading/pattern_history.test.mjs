@@ -47,7 +47,7 @@ async function readPages(gateway, { headers, ...request }) {
 async function catchUp(target, transport, request) {
   const { inbox, close } = await openReader(target, transport, { headers: as("owner"), ...request });
   try {
-    for (const messages = []; ; ) {
+    for (const messages = []; ;) {
       const { type, message, caughtUp, detail } = await inbox.next();
       assert.notEqual(type, "error", detail);
       if (caughtUp || (transport === "NDJSON" && type === "position")) return messages;

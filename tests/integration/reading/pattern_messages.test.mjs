@@ -20,7 +20,7 @@ const pagePath = (options) => `/events?match=*&format=messages&${new URLSearchPa
 /** Follows the links until it has caught up. */
 async function readPages(gateway, options) {
   const pages = [];
-  for (let path = pagePath({ limit: 100, ...options }); path; ) {
+  for (let path = pagePath({ limit: 100, ...options }); path;) {
     const answer = await call(gateway, "GET", path);
     assert.equal(answer.status, 200, answer.text);
     pages.push(answer.json);

@@ -89,7 +89,7 @@ describe("views of a pattern", () => {
     const expected = ["big.1", "big.2"].flatMap((stream) => Array.from({ length: 700 }, (_, n) => `${stream}:${701 + n}`));
     for (const start of ["from=latest", "after=0&conflate=1s", "last=1400"]) {
       const rows = [];
-      for (let path = `/events?match=big.*&limit=600&${start}`; path; ) {
+      for (let path = `/events?match=big.*&limit=600&${start}`; path;) {
         const answer = await call(gateway, "GET", path);
         rows.push(...answer.json.events.map(brief));
         path = answer.link("next");

@@ -23,7 +23,7 @@ async function entries(db, { after = 0, prefix = "", streams = [], prefixes = []
   const head = await db.value("SELECT head::int FROM streamld.journal_head");
   const sql = "SELECT place::int, kind, stream, through FROM streamld.read_entries($1, $2, 97, $3, $4, $5)";
   const found = [];
-  for (let position = after; position < head; ) {
+  for (let position = after; position < head;) {
     const page = await db.run(sql, [position, prefix, streams, prefixes, withDeletions]);
     position = page.pop().place;
     found.push(...page);

@@ -35,7 +35,7 @@ describe("views of a stream", () => {
 
   async function pages(stream, query) {
     const events = [];
-    for (let path = at(stream, `/events?${query}`); path; ) {
+    for (let path = at(stream, `/events?${query}`); path;) {
       const answer = await call(gateway, "GET", path);
       assert.equal(answer.status, 200, answer.text);
       events.push(...answer.json.events);

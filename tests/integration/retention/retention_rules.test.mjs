@@ -28,7 +28,7 @@ describe("rules of retention", { concurrency: 2 }, () => {
     for (const scope of ["*", "a.*", "c"]) await setRule(gateway, scope, { count: 2, age: null });
 
     const listed = [];
-    for (let next = ""; next !== undefined; ) {
+    for (let next = ""; next !== undefined;) {
       const page = (await call(gateway, "GET", `/retention?limit=1&after=${encodeURIComponent(next)}`)).json;
       listed.push(...page.rules.map(scopeOf));
       next = page.next;

@@ -56,7 +56,7 @@ const transports = {
     }),
   "long-poll": async (stream, after) => {
     const numbers = [];
-    for (let next = after; ; ) {
+    for (let next = after; ;) {
       const page = (await call(gateway, "GET", at(stream, `/events?wait=60&after=${next}`))).json;
       numbers.push(...page.events.map((event) => event.sequence));
       next = page.next;

@@ -44,7 +44,7 @@ function publishers(gateway, stream, chance, acknowledge) {
   const byWebSocket = async (who) => {
     const socket = await WsClient.open(gateway);
     const all = values(who);
-    for (let sent = 0; sent < all.length; ) {
+    for (let sent = 0; sent < all.length;) {
       const some = all.slice(sent, sent + chance.between(1, 20));
       const answers = await Promise.all(some.map((payload) => socket.ask({ "@type": "Publish", stream, payload })));
       answers.forEach((answer, i) => {
@@ -59,7 +59,7 @@ function publishers(gateway, stream, chance, acknowledge) {
   const bySql = async (who) => {
     const other = await openSqlPublisher(gateway);
     const all = values(who);
-    for (let sent = 0; sent < all.length; ) {
+    for (let sent = 0; sent < all.length;) {
       const some = all.slice(sent, sent + chance.between(1, 20));
       await other.publish(
         stream,

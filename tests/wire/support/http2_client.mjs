@@ -184,7 +184,7 @@ export class Http2Client extends RawConnection {
 
   /** Sends a part of a request body within the gateway's windows. */
   async upload(stream, text, flags = 0) {
-    for (let sent = 0; sent < text.length; ) {
+    for (let sent = 0; sent < text.length;) {
       await this.until(() => this.sendWindow(stream) > 0, `a window for stream ${stream.id} after ${sent} bytes`);
       const part = text.slice(sent, sent + Math.min(this.sendWindow(stream), frameBytesMax));
       sent += part.length;
