@@ -2,8 +2,8 @@
 //   STREAMLD_BIN=... node tests/bench/capture.mjs [ROWS [SECONDS]]
 // For Postgres, also set STREAMLD_TEST_STORE=postgres and STREAMLD_TEST_POSTGRES_FILE.
 
+import { DatabaseSync } from "node:sqlite";
 import { setTimeout as pause } from "node:timers/promises";
-import { DatabaseSync } from "@photostructure/sqlite";
 import { captureTools, rebuild } from "../support/capture.mjs";
 import { Gateway } from "../support/gateway.mjs";
 import { at, streamInfo } from "../support/http.mjs";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
-import { createPrivateKey, randomUUID } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -11,7 +11,6 @@ import { fileURLToPath } from "node:url";
 import { bearer, dateIn, encoded, jwt } from "../support/credentials.mjs";
 import { Gateway } from "../support/gateway.mjs";
 import { call, publish } from "../support/http.mjs";
-import { makeKeyPair } from "../support/key_pair.mjs";
 import { until } from "../support/wait.mjs";
 
 const [rounds = 5, requests = 10_000, rate = 2000] = process.argv.slice(2).map(Number);
@@ -108,7 +107,7 @@ function summarize(results) {
 }
 
 async function compare() {
-  const { publicKey, privateKey } = makeKeyPair("rsa", { modulusLength: 2048 });
+  const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const provider = await startProvider(publicKey);
   const { issuer } = provider;
   const token = sign(privateKey, issuer, "probe");

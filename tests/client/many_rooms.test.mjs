@@ -4,7 +4,6 @@
 // A member of many rooms: tokens are requested rarely, refusals are correct and reversible, and SSE spares connections.
 
 import assert from "node:assert/strict";
-import { webcrypto } from "node:crypto";
 import { describe, it } from "node:test";
 import { createCollection } from "@tanstack/db";
 import { streamCollectionOptions } from "../../web/client/dist/collection.js";
@@ -13,8 +12,6 @@ import { at, call, publish, readAll } from "../support/http.mjs";
 import { Inbox, until, within } from "../support/wait.mjs";
 import { Backend, startRoomGateway } from "./support/rooms.mjs";
 import { mountList, mountTable } from "./support/views.mjs";
-
-globalThis.crypto ??= webcrypto; // TanStack DB needs it, and Node 18 has none.
 
 const range = (length, first = 1) => Array.from({ length }, (_, index) => first + index);
 const put = (gateway, room, row, key = "a") => publish(gateway, `room.${room}`, row, { query: `?key=${key}` });

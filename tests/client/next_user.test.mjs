@@ -5,7 +5,7 @@
 // browser/chart_users covers charts.
 
 import assert from "node:assert/strict";
-import { randomUUID, webcrypto } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { describe, it } from "node:test";
 import { setImmediate as nextTask } from "node:timers/promises";
 import { createCollection } from "@tanstack/db";
@@ -20,8 +20,6 @@ import { CutProxy } from "../support/proxy.mjs";
 import { secret } from "../support/revocations.mjs";
 import { Inbox, until, within } from "../support/wait.mjs";
 import { mountList, mountTable } from "./support/views.mjs";
-
-globalThis.crypto ??= webcrypto; // TanStack DB needs it, and Node 18 has none.
 
 const grants = { tester: everything, first: everything, second: everything };
 const settings = {

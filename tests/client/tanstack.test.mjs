@@ -4,7 +4,6 @@
 // A stream as a collection of TanStack DB itself.
 
 import assert from "node:assert/strict";
-import { webcrypto } from "node:crypto";
 import { describe, it } from "node:test";
 import { createCollection, createLiveQueryCollection, eq } from "@tanstack/db";
 import { streamCollectionOptions } from "../../web/client/dist/collection.js";
@@ -13,8 +12,6 @@ import { sharedGateway } from "../support/gateway.mjs";
 import { at, call, publish, subscriptionCount } from "../support/http.mjs";
 import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-
-globalThis.crypto ??= webcrypto; // TanStack DB names transactions with it, and Node 18 has none.
 
 const collectionOf = (client, stream) => createCollection(streamCollectionOptions({ client, stream, getKey: ({ id }) => id }));
 const textsOf = ({ toArray }) =>

@@ -15,8 +15,7 @@ test("outbox_sqlite.py: each order counts once, and a gap is an error", async (t
 
 test("outbox_sqlite.mjs: each order counts once, and a gap is an error", async (t) => {
   const gateway = await startGateway(t);
-  const driver = ["--import", example("support/node_sqlite.mjs")];
-  const command = [process.execPath, ...driver, example("outbox_sqlite.mjs"), gateway.path, gateway.base];
+  const command = [process.execPath, example("outbox_sqlite.mjs"), gateway.path, gateway.base];
   await assertEachOrderCountsOnce(gateway, command);
   await assertStopsAtGap(gateway, command);
 });

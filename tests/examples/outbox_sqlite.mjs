@@ -8,9 +8,6 @@
 // as the cursor together with its current epoch.
 //
 //   node outbox_sqlite.mjs data/streamld.db http://127.0.0.1:8080
-//
-// node:sqlite comes with Node 22.13. For Node 20, the package @photostructure/sqlite (1.x) has the
-// same interface.
 
 import { DatabaseSync } from "node:sqlite";
 

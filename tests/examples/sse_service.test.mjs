@@ -18,7 +18,6 @@ import { until } from "../support/wait.mjs";
 
 const path = "docs/guides/sse-service.md";
 const modules = fileURLToPath(new URL("../node_modules", import.meta.url));
-const nodeSqlite = new URL("support/node_sqlite.mjs", import.meta.url);
 const range = (first, last) => Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
 /** Runs the guide, which leaves the service running behind a proxy, with events 1 and 2 handled. */
@@ -30,8 +29,7 @@ async function runGuide(t, startProxy = (gateway) => shippedNginx(t, [gateway]))
   await guide.shell(`
     ln -s '${modules}' node_modules
     streamld token make --admin --publish '*' --subscribe '*' > admin.token
-    STREAMLD_STORE='${database?.url ?? "streamld.db"}' STREAMLD_URL=${proxy.base} STREAMLD_DRAIN=1s
-    NODE_OPTIONS='--import ${nodeSqlite}'`);
+    STREAMLD_STORE='${database?.url ?? "streamld.db"}' STREAMLD_URL=${proxy.base} STREAMLD_DRAIN=1s`);
   await guide.run();
 
   const prints = (pattern) => until(() => pattern.exec(guide.output("service")), `the service prints ${pattern}`);

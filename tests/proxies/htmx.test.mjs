@@ -4,6 +4,7 @@
 // load: long
 //
 // Runs the Flask application of docs/guides/htmx.md, and uses its page in Chromium, directly and behind the documented nginx.
+// The guide of 0.4.0, for htmx 2, must keep working too.
 
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
@@ -13,6 +14,7 @@ import { deadline, launchBrowser, sharedBrowser } from "../support/browser.mjs";
 import { makeCertificate } from "../support/certificate.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
 import { configuration } from "../support/manual_site.mjs";
+import { parseMetrics, sum } from "../support/metrics.mjs";
 import { changed, manualBlock, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { python } from "../support/tools.mjs";
 import { until } from "../support/wait.mjs";
@@ -20,9 +22,12 @@ import { shows } from "../support/web_page.mjs";
 
 const flask = `${python} -m flask`;
 
-async function runGuide(t, replace) {
-  const guide = await openManualPage(t, "docs/guides/htmx.md", { replace });
-  for (const script of ["htmx.org/dist/htmx.min.js", "htmx-ext-sse/sse.js"]) {
+const currentGuide = { path: "docs/guides/htmx.md", scripts: ["htmx.org/dist/htmx.min.js", "htmx.org/dist/ext/hx-sse.min.js"] };
+const htmx2Guide = { path: "tests/proxies/support/htmx_2.md", scripts: ["htmx-2/dist/htmx.min.js", "htmx-ext-sse/sse.js"] };
+
+async function runGuide(t, replace, { path, scripts } = currentGuide) {
+  const guide = await openManualPage(t, path, { replace });
+  for (const script of scripts) {
     await cp(new URL(`../node_modules/${script}`, import.meta.url), join(guide.dir, "static", basename(script)));
   }
   await guide.run();
@@ -65,7 +70,27 @@ describe("the htmx guide", { concurrency: true }, () => {
     for (const tab of tabs) await shows(tab, "li span", `${title} (done)`);
     await tabs[0].getByRole("button", { name: "Delete" }).click();
     for (const tab of tabs) await shows(tab, "li");
+    assert.equal(await tabs[0].getByLabel("Title").inputValue(), "");
     assert.equal((await tabs[1].textContent("ul")).trim(), "");
+  });
+
+  it("loads the list again if the first request for events fails", async (t) => {
+    const guide = await runGuide(t, { "python3 -m flask": flask });
+    const page = await open(t, guide.url(3000));
+    const titles = [];
+    const refusal = { status: 503, contentType: "text/html", body: "<li><span>an error page</span></li>" };
+
+    for (const fail of [(route) => route.abort(), (route) => route.fulfill(refusal)]) {
+      await page.route(/\/streams\/tasks\/events/, fail, { times: 1 });
+      const release = await hold(page, `${guide.url(3000)}/tasks`);
+      await Promise.all([page.waitForRequest(`${guide.url(3000)}/tasks`), page.reload()]);
+      await shows(page, "li span", ...titles);
+      release();
+      await page.waitForSelector("#subscription", { state: "attached" });
+      titles.push(`task ${titles.length}`);
+      await fetch(`${guide.url(3000)}/tasks`, { method: "POST", body: new URLSearchParams({ title: titles.at(-1) }) });
+      await shows(page, "li span", ...titles);
+    }
   });
 
   it("closes the connections of pages in the back/forward cache, and updates a restored page", async (t) => {
@@ -89,16 +114,19 @@ describe("the htmx guide", { concurrency: true }, () => {
         titles.join(),
       );
 
+    const token = (await guide.shell("streamld token sign --key-file jwt.key --subscribe '*'")).trim();
+    const subscriptions = async () => {
+      const metrics = await (await fetch(`${guide.url()}/metrics`, { headers: { authorization: `Bearer ${token}` } })).text();
+      return sum(parseMetrics(metrics), "streamld_readers", { transport: "sse" });
+    };
+
     for (let visit = 1; visit <= 7; visit += 1) {
       await page.goto(`${guide.url(3000)}/?visit=${visit}`);
       await evaluate(`window.visit = ${visit}`);
       await add(`task ${visit}`);
       await showsAll();
-      // Chromium eventually evicts cached pages, so the arrival of the event alone proves nothing.
-      await evaluate(
-        "addEventListener('pagehide', () => sessionStorage.setItem('state', document.querySelector('section')['htmx-internal-data'].sseEventSource.readyState))",
-      );
-      if (visit > 1) assert.equal(await evaluate("Number(sessionStorage.state) === EventSource.CLOSED"), true);
+      // Chromium eventually evicts cached pages, which also closes them. The return below shows that one was not evicted.
+      await until(async () => (await subscriptions()) === 1, "only the visible page's subscription");
     }
 
     await evaluate("history.back()");
@@ -108,8 +136,13 @@ describe("the htmx guide", { concurrency: true }, () => {
     await showsAll();
   });
 
-  it("stays correct behind nginx through a restart, a trim and an expired cookie", async (t) => {
-    const guide = await runGuide(t, { "python3 -m flask": `GATEWAY=/live ${flask}`, "httponly=True": "httponly=True, secure=True" });
+  it("stays correct behind nginx through a restart, a trim and an expired cookie", (t) => checkRecovery(t, currentGuide));
+
+  it("stays correct in the same way with the htmx 2 page of 0.4.0", (t) => checkRecovery(t, htmx2Guide));
+
+  async function checkRecovery(t, version) {
+    const replace = { "python3 -m flask": `GATEWAY=/live ${flask}`, "httponly=True": "httponly=True, secure=True", '"mode": "cors", ': "" };
+    const guide = await runGuide(t, replace, version);
     const { site, restartGateway } = await startNginx(t, guide);
     const send = async (method, path, body) => assert.equal((await fetch(guide.url(3000) + path, { method, body })).status, 204);
     const add = (title) => send("POST", "/tasks", new URLSearchParams({ title }));
@@ -151,5 +184,5 @@ describe("the htmx guide", { concurrency: true }, () => {
     await Promise.all([responseWith(401), page.waitForResponse(`${site}/tasks`), restartGateway()]);
     await add("e");
     await shows(page, "li span", "b", "c (done)", "d", "e");
-  });
+  }
 });

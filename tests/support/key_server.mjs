@@ -1,17 +1,17 @@
 // A login provider's metadata and key set on loopback, with the means to sign its tokens and to make it misbehave.
 
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
 import { dateIn, jwt } from "./credentials.mjs";
-import { makeKeyPair } from "./key_pair.mjs";
 
 const curves = { ES256: "P-256", ES384: "P-384", ES512: "P-521" };
 
 /** A key pair: `jwk` is the public half, and `sign(claims)` makes a token that is valid for ten minutes. */
 export function signingKey(kid, algorithm = "ES256") {
   const namedCurve = curves[algorithm];
-  const pair = namedCurve ? makeKeyPair("ec", { namedCurve }) : makeKeyPair("rsa", { modulusLength: 2048 });
+  const pair = namedCurve ? generateKeyPairSync("ec", { namedCurve }) : generateKeyPairSync("rsa", { modulusLength: 2048 });
   return {
     ...pair,
     jwk: { ...pair.publicKey.export({ format: "jwk" }), kid, alg: algorithm },

@@ -1,11 +1,12 @@
 // A real OpenID provider (oidc-provider) on loopback, and a static page that logs in through it.
 
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import Provider from "oidc-provider";
-import { makeKeyPair } from "../../support/key_pair.mjs";
+import { createMemoryAdapter } from "oidc-provider/lib/adapters/memory_adapter.js";
 import { freePort } from "../../support/port.mjs";
 
 const html = { "content-type": "text/html; charset=utf-8" };
@@ -34,7 +35,7 @@ export async function serveLoginPage(t) {
 }
 
 function signingKey(kid) {
-  const { privateKey } = makeKeyPair("rsa", { modulusLength: 2048 });
+  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   return { ...privateKey.export({ format: "jwk" }), kid };
 }
 
@@ -52,6 +53,7 @@ async function interact(provider, request, response, audience) {
 export async function startProvider(t, { origin, audience, tokenSeconds }) {
   const resourceServer = { audience, scope: "", accessTokenFormat: "jwt" };
   const settings = {
+    adapter: createMemoryAdapter(),
     clients: [
       { client_id: "page", token_endpoint_auth_method: "none", redirect_uris: [`${origin}/`], grant_types: ["authorization_code", "refresh_token"] },
     ],

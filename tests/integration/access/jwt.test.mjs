@@ -5,19 +5,18 @@
 // JSON Web Tokens: every form of key and algorithm, forgeries, and the claims that limit a token.
 
 import assert from "node:assert/strict";
-import { createHash, createHmac, sign } from "node:crypto";
+import { createHash, createHmac, generateKeyPairSync, sign } from "node:crypto";
 import { describe, test } from "node:test";
 import { assertRefusesToken, bearer, dateIn, dateSoon, encoded, jwt, operatorFile } from "../../support/credentials.mjs";
 import { runToEnd, sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { call } from "../../support/http.mjs";
-import { makeKeyPair } from "../../support/key_pair.mjs";
 import { until } from "../../support/wait.mjs";
 
 const secret = "a shared secret of more than 32 bytes";
 const pairs = {
-  RS256: makeKeyPair("rsa", { modulusLength: 2048 }),
-  ES256: makeKeyPair("ec", { namedCurve: "P-256" }),
-  EdDSA: makeKeyPair("ed25519"),
+  RS256: generateKeyPairSync("rsa", { modulusLength: 2048 }),
+  ES256: generateKeyPairSync("ec", { namedCurve: "P-256" }),
+  EdDSA: generateKeyPairSync("ed25519"),
 };
 const signingKeys = { HS256: secret, ...Object.fromEntries(Object.entries(pairs).map(([name, pair]) => [name, pair.privateKey])) };
 const pem = (key, type = "spki") => key.export({ format: "pem", type });
@@ -75,7 +74,7 @@ describe("keys", () => {
   }
 
   test("what is too short or no key is a fault, and is not shown", async (t) => {
-    const otherCurve = makeKeyPair("ec", { namedCurve: "secp256k1" }).publicKey;
+    const otherCurve = generateKeyPairSync("ec", { namedCurve: "secp256k1" }).publicKey;
     for (const text of ["", "\n", "s".repeat(31), `${"s".repeat(31)}\n`, "{}", '{"keys":[]}', '{"kty":"oct","k":"c2hvcnQ"}', pem(otherCurve)]) {
       const end = await runToEnd(["check", "--jwt-keys", operatorFile(text, t)]);
       assert.notEqual(end.code, 0, text);
@@ -184,7 +183,7 @@ describe("forgeries", () => {
   });
 
   test("a token cannot bring or choose a key that is not the operator's", async () => {
-    const own = makeKeyPair("rsa", { modulusLength: 2048 });
+    const own = generateKeyPairSync("rsa", { modulusLength: 2048 });
     const jwk = own.publicKey.export({ format: "jwk" });
     for (const header of [
       { jwk },

@@ -5,6 +5,7 @@
 // providers' documented key and token formats. No test contacts a real service.
 
 import assert from "node:assert/strict";
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -12,15 +13,14 @@ import { test } from "node:test";
 import { as, assertRefusesToken, assertWantsMoreRights, bearer, dateIn, jwt, operatorFile, tokenLines } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, publish } from "../../support/http.mjs";
-import { makeKeyPair } from "../../support/key_pair.mjs";
 
 const guide = readFileSync(new URL("../../../docs/guides/login-providers.md", import.meta.url), "utf8");
 const tableRows = guide.match(/^\| .*`--.*/gm).map((line) => line.replaceAll("`", "").split(/ *\| */));
 const settings = new Map(tableRows.map(([, provider, ...cells]) => [provider, cells]));
 
 const secret = "a legacy JWT secret of more than 32 bytes";
-const [rsa, otherRsa] = [1, 2].map(() => makeKeyPair("rsa", { modulusLength: 2048 }));
-const ec = makeKeyPair("ec", { namedCurve: "P-256" });
+const [rsa, otherRsa] = [1, 2].map(() => generateKeyPairSync("rsa", { modulusLength: 2048 }));
+const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const signingKeys = { RS256: rsa.privateKey, ES256: ec.privateKey, HS256: secret };
 const jwk = (pair, fields) => ({ ...pair.publicKey.export({ format: "jwk" }), kid: "current", use: "sig", ...fields });
 // These are placeholders, because the gateway takes the key from `n` and `e`.

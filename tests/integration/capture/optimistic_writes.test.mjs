@@ -4,7 +4,6 @@
 // A collection's `write` option, which saves a change in a captured table instead of publishing it.
 
 import assert from "node:assert/strict";
-import { webcrypto } from "node:crypto";
 import { test } from "node:test";
 import { createCollection } from "@tanstack/db";
 import { createStreamCollection, rowId, streamCollectionOptions } from "../../../web/client/dist/collection.js";
@@ -14,8 +13,6 @@ import { startClosedGateway } from "../../support/closed_gateway.mjs";
 import { tokenOf } from "../../support/credentials.mjs";
 import { streamInfo } from "../../support/http.mjs";
 import { until } from "../../support/wait.mjs";
-
-globalThis.crypto ??= webcrypto; // TanStack DB needs it, and Node 18 has none.
 
 test("a change through the application", async (t) => {
   const gateway = await startClosedGateway(t, { reader: { subscribe: ["t.a"] } }, ["--poll-interval", "100ms"]);

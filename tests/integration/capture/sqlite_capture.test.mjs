@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { describe, test } from "node:test";
-import { DatabaseSync } from "@photostructure/sqlite";
 import { captureTools, rebuild } from "../../support/capture.mjs";
 import { runToEnd, sharedGateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";

@@ -7,7 +7,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { copyFile, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { before, describe, test } from "node:test";
@@ -76,7 +75,7 @@ describe("the gateway's descriptions", () => {
     await writeFile(join(folder, "openapi.d.ts"), astToString(await openapiTS(openapi.document)));
     await copyFile(join(here, "support/generated_client.ts"), join(folder, "client.ts"));
     await symlink(join(here, "../../node_modules"), join(folder, "node_modules"));
-    const compiler = createRequire(import.meta.url).resolve("typescript/bin/tsc");
+    const compiler = join(here, "../../node_modules/typescript-7/bin/tsc");
 
     await run(process.execPath, [compiler], { cwd: folder }).catch((error) => assert.fail(error.stdout));
     const { stdout } = await run(process.execPath, ["client.js", gateway.base], { cwd: folder });

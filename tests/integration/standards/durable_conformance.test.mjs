@@ -1,21 +1,20 @@
 // engines: sqlite postgres
 // builds: asan
 //
-// The conformance suite of Durable Streams. It wants Vitest, and that a newer Node than Debian's: npm's, for this test alone.
+// The conformance suite of Durable Streams, which runs in Vitest.
 // STREAMLD_CONFORMANCE=all adds the cases that a busy machine or chance can fail.
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { arch, env, execPath } from "node:process";
+import { env, execPath } from "node:process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { startGateway } from "../../support/gateway.mjs";
 import { run } from "../../support/process.mjs";
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-const newerNode = here(`../../node_modules/node-linux-${arch}/bin/node`);
 
 // An event belongs to one stream, and its offset names that stream's epoch: a fork could share neither.
 const refused = ["Fork - "];
@@ -39,7 +38,7 @@ test("the gateway passes the conformance suite of Durable Streams", async (t) =>
 
   const vitest = [here("../../node_modules/vitest/vitest.mjs"), "run", "durable_conformance.spec", `--root=${here("../..")}`, "--no-cache"];
   const choice = [`--testNamePattern=^(?!.*(${leftOut.join("|")}))`, "--testTimeout=120000", "--reporter=json", `--outputFile=${report}`];
-  const { code, stderr } = await run(existsSync(newerNode) ? newerNode : execPath, [...vitest, ...choice], { seconds: 600 });
+  const { code, stderr } = await run(execPath, [...vitest, ...choice], { seconds: 600 });
 
   assert.ok(existsSync(report), stderr);
   const cases = JSON.parse(await readFile(report, "utf8")).testResults.flatMap((file) => file.assertionResults);

@@ -54,12 +54,11 @@ async function byParser(element) {
   }
 }
 
-/** The extension puts the data itself into the page, so it takes the plain form. */
+/** The extension puts the data itself into the page, so it takes the plain form. htmx processes the page after this script. */
 async function byHtmx(element) {
   window.htmx = htmx;
-  await import("htmx-ext-sse");
-  element.innerHTML = `<span hx-ext="sse" sse-connect="${address}&format=payload" sse-swap="message" hx-swap="beforeend"></span>`;
-  htmx.process(element);
+  await import("htmx.org/dist/ext/hx-sse.js");
+  element.innerHTML = `<span hx-sse:connect="${address}&format=payload" hx-swap="beforeend"></span>`;
 }
 
 function Numbers() {
