@@ -4,9 +4,10 @@
 list(APPEND CMAKE_TRY_COMPILE_PLATFORM_VARIABLES STREAMLD_TRIPLET)
 set(CMAKE_SYSTEM_NAME Linux)
 string(REGEX MATCH "^[^-]+" CMAKE_SYSTEM_PROCESSOR "${STREAMLD_TRIPLET}")
-set(CMAKE_C_COMPILER ${STREAMLD_TRIPLET}-gcc)
-# The caller names the C++ compiler. It is not Debian's, so it does not know the directory of the architecture's headers.
-set(CMAKE_CXX_FLAGS_INIT "-idirafter ${CMAKE_SYSROOT}/usr/include/${STREAMLD_TRIPLET}")
+# The caller names the compilers. They are not Debian's, so they do not know the directory of the architecture's headers.
+foreach(language IN ITEMS C CXX)
+  set(CMAKE_${language}_FLAGS_INIT "-idirafter ${CMAKE_SYSROOT}/usr/include/${STREAMLD_TRIPLET}")
+endforeach()
 
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 foreach(kind IN ITEMS LIBRARY INCLUDE PACKAGE)

@@ -20,8 +20,8 @@ export const malformed = streamError("PROTOCOL_ERROR");
 export const rejected = outcome({ 1: (first) => (first === 400 ? [400, "END_STREAM"] : ["PROTOCOL_ERROR"]) });
 export const connectionError = (error = "PROTOCOL_ERROR") => ({ ...ignored, error });
 
-/** RFC 9113, 5.4.1 lets a server treat a stream error as a connection error. nghttp2 1.64 rarely does, and 1.68 mostly does. */
-export const mayEscalateErrors = spawnSync(process.env.PKG_CONFIG ?? "pkg-config", ["--atleast-version=1.65", "libnghttp2"]).status === 0;
+/** RFC 9113, 5.4.1 lets a server treat a stream error as a connection error. Debian 13's nghttp2 1.64 sometimes does, and 1.68 mostly does. */
+export const mayEscalateErrors = spawnSync(process.env.PKG_CONFIG ?? "pkg-config", ["--atleast-version=1.64", "libnghttp2"]).status === 0;
 
 const followingId = 101;
 
