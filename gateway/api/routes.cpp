@@ -57,7 +57,7 @@ const auto read_names = with_read_options(
 );
 const auto event_names = [] {
     auto all = read_names;
-    all.emplace_back("before");
+    all.insert(all.end(), {"before", "until"});
     return all;
 }();
 const auto follow_names = [] {

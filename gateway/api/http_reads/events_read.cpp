@@ -28,9 +28,10 @@ constexpr std::string_view only_event_streams[] = {
     "lastEventId",
     "Last-Event-ID"};
 constexpr std::string_view only_pages[] = {"wait", "before"};
-constexpr std::string_view never_endless[] = {"wait", "limit", "before"};
+constexpr std::string_view never_endless[] = {"wait", "limit", "before", "until"};
 constexpr std::string_view never_with_before[] = {
     "after", "last", "since", "from", "consumer", "wait", "removals", "conflate"};
+constexpr std::string_view never_with_until[] = {"from", "wait", "before"};
 constexpr std::string_view never_in_pattern_ranges[] = {"limit", "format"};
 
 void refuse_names(
@@ -54,6 +55,8 @@ void check_names(const parameters& query, representation wanted) {
     }
     if (query.find("before") != nullptr)
         refuse_names(query, never_with_before, "cannot be combined with `before`");
+    if (query.find("until") != nullptr)
+        refuse_names(query, never_with_until, "cannot be combined with `until`");
     refuse_names(query, only_event_streams, "applies only to SSE (Accept: text/event-stream)");
     if (wanted == representation::ndjson)
         refuse_names(query, only_pages, "applies only to pages (Accept: application/json)");
@@ -126,6 +129,8 @@ subscribe_request requested_read(const exchange& request, store::start_kind when
                       ? read_pattern_subscription(request.query, when_absent)
                       : read_subscribe_request(request.names[0], request.query, when_absent);
     read_strictness(request.query, wanted);
+    if (const std::string* const until = request.query.find("until"))
+        wanted.until_ms = read_moment("until", *until);
     return wanted;
 }
 

@@ -40,9 +40,10 @@ answer_t answer_ndjson(exchange& request) {
     subscribe_request wanted = requested_read(request, store::start_kind::oldest);
     wanted.kind = read_kind::range;
     wanted.includes_kept = wanted.start.kind == store::start_kind::oldest && !wanted.latest_through;
-    search_to_end(wanted);
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
+    if (wanted.until_ms) co_await locate_end(request, wanted);
+    search_to_end(wanted);
     opened_read opened = co_await open_read(request, wanted, format);
     if (const auto gap = opened.gap()) co_return gap_response(*gap, false);
 

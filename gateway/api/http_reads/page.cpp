@@ -79,6 +79,8 @@ std::string next_link(const exchange& request, const page_facts& facts, store::o
     const bool has_limit =
         request.query.find("limit") != nullptr || request.query.find("last") != nullptr;
     if (has_limit) link += "&limit=" + std::to_string(facts.limit);
+    // An age such as -1h would move from page to page.
+    if (facts.until_ms) link += "&until=" + std::to_string(*facts.until_ms);
     link += view_parameters(request.query);
     link += lasting_wait(request.query, facts.format);
     if (!facts.bounds.epoch.empty()) link += "&epoch=" + facts.bounds.epoch;

@@ -32,6 +32,7 @@ struct page_facts {
     std::size_t limit = 100;
     store::offset_t scanned = 0;                   // max(after, head) if the page is not full.
     std::optional<store::offset_t> latest_through; // Set for a table reader; see cursor.
+    std::optional<std::int64_t> until_ms;
     read_notice notice;
     wire_format format;
 

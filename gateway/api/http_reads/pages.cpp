@@ -49,6 +49,7 @@ page_facts facts_at_start(const opened_read& opened, wire_format format, std::si
         .after = opened.stream.after,
         .limit = limit,
         .latest_through = opened.stream.latest_through,
+        .until_ms = opened.request.until_ms,
         .notice = opened.notice(),
         .format = format,
     };
@@ -156,21 +157,23 @@ answer_t answer_page(exchange& request, wire_format format) {
     subscribe_request wanted = requested_page(request);
     const auto has_left = [&] { return has_client_left(request, wanted.received_at); };
     const backward_limits backward{page_bytes_max, has_left};
-    if (wanted.through) wanted.backward = &backward;
+    const bool is_backward = wanted.through.has_value();
+    if (is_backward) wanted.backward = &backward;
+    if (wanted.until_ms) co_await locate_end(request, wanted);
     for (;;) {
         opened_read opened = co_await open_read(request, wanted, format);
         if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
         page_facts facts = facts_at_start(opened, format, wanted.page_size.events_max);
         // The start of a backward page already limits its size.
-        const std::size_t bytes_max = wanted.through ? SIZE_MAX : page_bytes_max;
+        const std::size_t bytes_max = is_backward ? SIZE_MAX : page_bytes_max;
         page_sink page(facts.limit, bytes_max, request.http->memory());
         const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
         // The client of a backward page does not read on, so no later request would report the gap.
-        if (wanted.through && page.told_gap() && !has_left()) continue;
+        if (is_backward && page.told_gap() && !has_left()) continue;
         // The client has left, or the stream has changed between the search and the read.
-        if (wanted.through && !page.is_full() && facts.scanned < end)
+        if (is_backward && !page.is_full() && facts.scanned < end)
             throw problem(kind::store_unavailable, "the read was interrupted; retry later");
-        if (!wanted.through) facts.set_head(end);
+        if (!is_backward) facts.set_head(std::max(end, facts.after));
         auto answer = page_response(request, facts, page.events());
         // A Link header in a 304 would replace the cached links, including the one to the next
         // page.

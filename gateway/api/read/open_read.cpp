@@ -76,7 +76,7 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
         const search_slice& matches = request.full_search->result();
         wanted.start = {store::start_kind::after, matches.after};
         if (wanted.epoch.empty()) wanted.epoch = matches.epoch;
-        through = matches.head;
+        through = std::min(through, matches.head);
         notice = matches.notice;
     } else if (request.start.kind == store::start_kind::last && needs_search) {
         const search_cursor last =
@@ -183,6 +183,19 @@ admit_read(shard_services& shard, const access& rights, const subscribe_request&
     if (is_replica(shard) && request.pattern && has_fixed_end(request.kind))
         co_await await_loss_signals(shard.hub, request.pattern->names.prefix);
     if (waits_for_mirror(shard, request)) co_await await_copy(shard.hub, request);
+}
+
+boost::asio::awaitable<void> locate_end(exchange& client, subscribe_request& request) {
+    co_await admit_read(client.shard, client.rights, request);
+    const store::start_point until{store::start_kind::moment, request.until_ms.value()};
+    read_queue& queue = client.shard.hub.queue;
+    const store::position end = co_await queue.run(
+        queue.deadline(), &store::engine::locate, request.stream, until, std::string()
+    );
+    request.through = end.after;
+    if (request.epoch.empty()) request.epoch = end.info.bounds.epoch;
+    // The kept events are known to precede the time only if an untrimmed event does.
+    if (end.after <= end.info.bounds.horizon) request.includes_kept = false;
 }
 
 boost::asio::awaitable<void> search_one_slice(

@@ -37,6 +37,10 @@ boost::asio::awaitable<opened_read> open_read(
 boost::asio::awaitable<opened_read>
 open_read(exchange& client, subscribe_request request, wire_format format);
 
+/// Ends a page or range of one stream before the first event that is not older than its `until_ms`.
+/// Call it before search_to_end(). It throws like open_read().
+boost::asio::awaitable<void> locate_end(exchange& client, subscribe_request& request);
+
 /// Advances the request's `full_search`. It throws like open_read().
 boost::asio::awaitable<void> search_one_slice(
     shard_services& shard,

@@ -39,8 +39,9 @@ struct subscribe_request {
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
     read_kind kind = read_kind::live;
-    // The next three apply only to read_kind::page.
-    std::optional<store::offset_t> through; // The page ends here instead of at the head.
+    std::optional<store::offset_t> through; // A page or range ends here instead of at the head.
+    std::optional<std::int64_t> until_ms;   // locate_end() derives `through` from this time.
+    // The next two apply only to read_kind::page.
     read_size page_size;
     const backward_limits* backward = nullptr; // Must outlive the read.
     std::optional<search_cursor> search;       // Continues the search for `last`.

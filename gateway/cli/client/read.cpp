@@ -38,12 +38,15 @@ constexpr std::string_view read_help =
     "examples:\n"
     "  streamld read orders --last 10\n"
     "  streamld read orders --after 41 --json\n"
+    "  streamld read orders --since 2026-01-30 --until 2026-01-31\n"
     "  streamld read orders --key eu --format payload --limit 100\n"
     "  streamld read --match 'orders.*' --latest\n"
     "\n"
     "options:\n"
     "  --match          treat STREAM as a pattern, where * matches any text. With --match,\n"
     "                   --after must be 0 or a position\n"
+    "  --until TIME     stop before the first event at or after a time, written as for --since.\n"
+    "                   Not with --match or --latest\n"
     "  --after N        start after event N\n";
 
 constexpr const char* stopped_message = "stopped before the end of the stream";
@@ -79,7 +82,8 @@ public:
         while (!is_done_)
             read_on();
         out_.flush();
-        if (stream.contains("reason") && left_ != 0)
+        const bool has_reached_end = left_ != 0 && (!call_.has("until") || cursor_ == head);
+        if (stream.contains("reason") && has_reached_end)
             throw std::runtime_error(abandoned_message(stream_));
         return has_gap_ && !accepts_gap ? exit_failed : exit_done;
     }
@@ -155,6 +159,7 @@ private:
              {"allowLostRows", cursor_ ? warnings_.allow_lost_rows() : ""},
              {"removals", cursor_ && call_.has("latest") && call_.has("where") ? "true" : ""},
              {"limit", left_ ? std::to_string(*left_) : ""},
+             {"until", call_.text("until")},
              {"epoch", epoch_}}
         );
         next.headers = {"Accept: application/x-ndjson"};
@@ -209,6 +214,10 @@ int read_pattern(invocation call) {
 
 int run_read(const invocation& call) {
     if (count_starts(call) > 1) throw usage_error(std::string{single_start_advice});
+    if (call.has("until") && (call.has("match") || call.has("latest")))
+        throw usage_error("--until cannot be combined with --match or --latest");
+    // An empty variable in a script must not select all events.
+    if (call.has("until") && call.text("until").empty()) throw usage_error("--until needs a time");
     catch_stop_signals();
     return call.has("match") ? read_pattern(call) : range_reading(call).run();
 }
@@ -220,6 +229,7 @@ command read_command() {
         .name = "read",
         .summary = "print the events of a stream",
         .help = std::string(read_help),
+        .options = {"until"},
         .flags = {"match"},
         .only_reads = [](const invocation&) { return true; },
         .run = &run_read,
