@@ -492,6 +492,10 @@ public:
         deadline_t deadline,
         std::string epoch = {}
     ) = 0;
+    /// Lowers a saved offset to `wanted.offset` in one step. It changes nothing if that offset is not
+    /// higher, or if the stream or the consumer does not exist.
+    virtual boost::asio::awaitable<void>
+    rewind_consumer(std::string stream, consumer_offset wanted, deadline_t deadline) = 0;
     virtual boost::asio::awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) = 0;
     virtual boost::asio::awaitable<std::vector<consumer_offset>>

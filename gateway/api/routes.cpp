@@ -36,6 +36,8 @@ constexpr std::string_view rule_names[] = {"dry-run"};
 constexpr std::string_view prefix_rule_names[] = {"prefix", "dry-run", "after"};
 constexpr std::string_view prefix_names[] = {"prefix"};
 constexpr std::string_view pattern_names[] = {"match", "prefix"};
+constexpr std::string_view save_offset_names[] = {"rewind"};
+constexpr std::string_view save_position_names[] = {"match", "prefix", "rewind"};
 constexpr std::string_view pattern_list_names[] = {"match", "prefix", "after", "limit"};
 constexpr std::string_view schema_names[] = {"mode"};
 constexpr std::string_view prefix_schema_names[] = {"prefix", "mode"};
@@ -135,11 +137,11 @@ const route table[] = {
     {"DELETE", "/streams/{s}/schema", right::admin, {}, remove_schema, work},
     {"GET", "/streams/{s}/consumers", right::subscribe, {}, list_consumers},
     {"GET", "/streams/{s}/consumers/{c}", right::subscribe, {}, get_consumer},
-    {"PUT", "/streams/{s}/consumers/{c}", right::subscribe, {}, save_consumer, work},
+    {"PUT", "/streams/{s}/consumers/{c}", right::subscribe, save_offset_names, save_consumer, work},
     {"DELETE", "/streams/{s}/consumers/{c}", right::admin, {}, forget_consumer, work},
     {"GET", "/consumers", right::subscribe, pattern_list_names, list_pattern_consumers},
     {"GET", "/consumers/{c}", right::subscribe, pattern_names, get_pattern_consumer},
-    {"PUT", "/consumers/{c}", right::subscribe, pattern_names, save_pattern_consumer, work},
+    {"PUT", "/consumers/{c}", right::subscribe, save_position_names, save_pattern_consumer, work},
     {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
     {"POST", "/events", right::publish, publish_many_names, publish_to_many, work},

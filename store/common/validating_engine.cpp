@@ -86,6 +86,14 @@ public:
         );
     }
 
+    awaitable<void>
+    rewind_consumer(std::string stream, consumer_offset wanted, deadline_t deadline) override {
+        require_stream_name(stream);
+        require_consumer_name(wanted.consumer);
+        require_offset(wanted.offset);
+        return inner_->rewind_consumer(std::move(stream), std::move(wanted), deadline);
+    }
+
     awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
         require_stream_name(stream);

@@ -61,6 +61,17 @@ awaitable<save_outcome> save_offset(
 }
 
 awaitable<nothing>
+rewind_consumer(connection& db, std::string stream, consumer_offset wanted, deadline_t deadline) {
+    constexpr const char* sql = R"(
+        UPDATE streamld.consumer
+        SET saved = $3
+        WHERE stream_id = (SELECT id FROM streamld.stream WHERE name = $1)
+            AND name = $2 AND saved > $3)";
+    co_await write_durably(db, query(sql, stream, wanted.consumer, wanted.offset), deadline);
+    co_return nothing{};
+}
+
+awaitable<nothing>
 forget_consumer(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
     constexpr const char* sql = R"(
         WITH known AS (

@@ -27,6 +27,9 @@ boost::asio::awaitable<save_outcome> save_offset(
 );
 
 boost::asio::awaitable<nothing>
+rewind_consumer(connection& db, std::string stream, consumer_offset wanted, deadline_t deadline);
+
+boost::asio::awaitable<nothing>
 forget_consumer(connection& db, std::string stream, std::string consumer, deadline_t deadline);
 
 boost::asio::awaitable<std::vector<consumer_offset>>

@@ -253,6 +253,13 @@ public:
         );
     }
 
+    awaitable<void>
+    rewind_consumer(std::string stream, consumer_offset wanted, deadline_t deadline) override {
+        co_await lane_.run_write<&postgres::rewind_consumer>(
+            deadline, std::move(stream), std::move(wanted)
+        );
+    }
+
     awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
         return lane_.run_read<&read_saved_offset>(deadline, std::move(stream), std::move(consumer));

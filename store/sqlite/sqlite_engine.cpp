@@ -204,6 +204,11 @@ public:
         );
     }
 
+    awaitable<void>
+    rewind_consumer(std::string stream, consumer_offset wanted, deadline_t deadline) override {
+        return run_update<&sqlite::rewind_consumer>(deadline, std::move(stream), std::move(wanted));
+    }
+
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
         return run_write<&remove_stream>(deadline, std::move(request));
     }

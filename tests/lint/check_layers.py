@@ -125,8 +125,8 @@ NAME_ENGINES = {"store/capture/operations.cpp", "store/open_store.cpp", "store/m
 
 # The operations that api/ may call on the shared engine. All others are reads, which go through the shard's read_queue.
 UNLIMITED_OPERATIONS = {
-    "create", "delete_stream", "figures", "forget_consumer", "lease_stream", "probe", "remove_rule", "save_offset",
-    "save_pattern_consumer", "set_rule", "sync_capture", "trim",
+    "create", "delete_stream", "figures", "forget_consumer", "lease_stream", "probe", "remove_rule", "rewind_consumer",
+    "save_offset", "save_pattern_consumer", "set_rule", "sync_capture", "trim",
 }
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(<[^>]+>|"[^"]+")', re.MULTILINE)

@@ -13,7 +13,7 @@ boost::asio::awaitable<std::string> load_position(
 }
 
 boost::asio::awaitable<saved_position>
-save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline) {
+save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline, bool may_rewind) {
     const store::journal_request head_only{.entries_max = 0};
     for (;;) {
         read_queue::slot engine = co_await shard.writer_reads.take_slot(deadline);
@@ -29,10 +29,11 @@ save_position(shard_services& shard, store::pattern_consumer wanted, store::dead
                 "`position` must be 0 or a position that this store has returned since its last "
                 "restore"
             );
-        if (place <= resolve_position(journal, saved)) co_return saved_position{saved, false};
+        const bool advances = place > resolve_position(journal, saved);
+        if (!advances && !may_rewind) co_return saved_position{saved, false};
         const bool is_saved =
             co_await shard.shared.engine.save_pattern_consumer(wanted, saved, deadline);
-        if (is_saved) co_return saved_position{wanted.position, true};
+        if (is_saved) co_return saved_position{wanted.position, advances};
     }
 }
 

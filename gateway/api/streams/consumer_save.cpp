@@ -49,6 +49,8 @@ offset_to_save read_offset_body(std::string_view body) {
 }
 
 answer_t save_consumer(exchange& request) {
+    const bool may_rewind = request.query.flag("rewind");
+    if (may_rewind) request.rights.require(auth::right::admin, request.names[0]);
     request.rights.require_consumer(request.names[0], request.names[1]);
     refuse_conditions(request.request());
     co_await read_body(request, body_bytes_max);
@@ -56,7 +58,13 @@ answer_t save_consumer(exchange& request) {
     const offset_outcome outcome =
         co_await save_offset(request.shard, request.names[0], request.names[1], wanted);
     if (const auto* gap = std::get_if<read_signal>(&outcome)) co_return gap_response(*gap, false);
-    const auto& saved = std::get<store::save_outcome>(outcome);
+    auto saved = std::get<store::save_outcome>(outcome);
+    // The save has checked the epoch and the head, and has changed nothing in this case.
+    if (may_rewind && saved.offset > wanted.offset) {
+        const store::consumer_offset lower{request.names[1], wanted.offset};
+        co_await request.shared.engine.rewind_consumer(request.names[0], lower, request.deadline());
+        saved.offset = wanted.offset;
+    }
 
     auto answer = json_answer(200);
     json_object(answer.body)

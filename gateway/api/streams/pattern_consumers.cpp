@@ -60,11 +60,13 @@ answer_t get_pattern_consumer(exchange& request) {
 }
 
 answer_t save_pattern_consumer(exchange& request) {
+    const bool may_rewind = request.query.flag("rewind");
     auto wanted = named_consumer(request, auth::right::subscribe);
+    if (may_rewind) request.rights.require(auth::right::admin, wanted.pattern);
     refuse_conditions(request.request());
     co_await read_body(request, position_body_bytes_max);
     wanted.position = read_position_body(request.http->body());
-    const auto saved = co_await save_position(request.shard, wanted, request.deadline());
+    const auto saved = co_await save_position(request.shard, wanted, request.deadline(), may_rewind);
     auto answer = json_answer(200);
     json_object(answer.body)
         .text("position", saved.position)

@@ -81,9 +81,9 @@ public:
                 "the stream's head is " + std::to_string(now.at("head").as_int64()) +
                 "; --reset cannot be greater than that"
             );
-        // A save never moves a place back, so that a late one does no harm.
-        if (offset < now.at("offset").as_int64()) forget();
         http_client::request save = request("PUT");
+        // A move forwards needs no admin permission.
+        if (offset < now.at("offset").as_int64()) save.path += "?rewind=true";
         save.headers = {"Content-Type: application/json"};
         save.body = "{\"offset\":" + std::to_string(offset) + "}";
         const std::int64_t saved = send_write(gateway_, save, {"advanced"}).at("offset").as_int64();

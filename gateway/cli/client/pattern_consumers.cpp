@@ -49,8 +49,8 @@ void delete_position(http_client::connection& gateway, http_client::request cons
     send_write(gateway, consumer);
 }
 
-/// A save never moves a position back, so that requires a deletion. The first save comes before it,
-/// so that an invalid position leaves the consumer unchanged.
+/// Only the gateway can compare positions. It tries a plain save first, because a move forwards needs
+/// no admin permission.
 void reset_position(
     http_client::connection& gateway,
     const http_client::request& consumer,
@@ -61,11 +61,8 @@ void reset_position(
     save.headers = {"Content-Type: application/json"};
     save.body = boost::json::serialize(boost::json::object{{"position", position}});
     if (send_write(gateway, save, {"advanced"}).at("position").as_string() == position) return;
-    delete_position(gateway, consumer);
-    if (send_write(gateway, save, {"advanced"}).at("position").as_string() != position)
-        throw std::runtime_error(
-            "the consumer is running and has just saved a later position; stop it and try again"
-        );
+    save.path += "&rewind=true";
+    send_write(gateway, save, {"advanced"});
 }
 
 } // namespace

@@ -37,6 +37,10 @@ public:
         refuse();
     }
 
+    awaitable<void> rewind_consumer(std::string, store::consumer_offset, deadline_t) override {
+        refuse();
+    }
+
     awaitable<store::offset_t> get_offset(std::string, std::string, deadline_t) override {
         refuse();
     }
