@@ -6,7 +6,6 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
 import { captureTools } from "../support/capture.mjs";
 import { bearer } from "../support/credentials.mjs";
@@ -15,32 +14,9 @@ import { assertExcerpts, namedBlock } from "../support/named_block.mjs";
 import { freshDatabase, psqlOk, withSql } from "../support/postgres.mjs";
 import { until, within } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
+import { apiOf, command, guide, read, start, tokenOf } from "./support/tenants_app.mjs";
 
-const guide = "docs/guides/multi-tenant.md";
-const root = fileURLToPath(new URL("../../", import.meta.url));
-const example = `${root}web/tenants-example`;
 const noTenants = "You are not a member of any tenant.";
-
-const command = (url, store = "") => `exec env PORT=${new URL(url).port} '${example}/start' '${store}'`;
-
-/** Returns the application's URL, which is also the name of its process. */
-async function start(manual, port, store) {
-  const url = manual.url(port);
-  await manual.start(url, command(url, store));
-  await until(() => manual.output(url).includes(`Open ${url}`), "the example").catch(() => assert.fail(manual.output(url)));
-  return url;
-}
-
-/** Returns a function that calls the backend as this user. */
-async function apiOf(url, user) {
-  const headers = { "content-type": "application/json" };
-  const api = (method, path, body) => fetch(`${url}/api/${path}`, { method, headers, body: JSON.stringify(body) });
-  if (user) Object.assign(headers, bearer(await (await api("POST", "login", { user })).json()));
-  return api;
-}
-
-const tokenOf = async (api, ...names) => (await api("POST", "token", { names })).json();
-const read = (gatewayUrl, stream, token) => fetch(`${gatewayUrl}/streams/${stream}/events?after=0`, { headers: bearer(token) });
 
 /** Runs in the page. Records every state of the first tenant's orders, and the time at which they stop being live. */
 function observe() {

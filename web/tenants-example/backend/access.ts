@@ -51,6 +51,8 @@ async function permittedOrders(sql: Sql, tenants: string[], names: string[]) {
 }
 
 export async function revokeTokens(sql: Sql, user: string) {
+  // Only the user's last entry counts, so entries must commit in the order of their times.
+  if (isPostgres) await sql("SELECT pg_advisory_xact_lock(hashtext($1))", user);
   const publish = isPostgres
     ? "SELECT streamld.publish('revocations', $2::jsonb, key => $1)"
     : "INSERT INTO streamld_publish (stream, key, payload) VALUES ('revocations', $1, $2)";

@@ -4,13 +4,20 @@ import { Router } from "express";
 import { requireAdmin, requireMember, revokeTokens, signToken } from "./access.ts";
 import { transaction } from "./database.ts";
 import { HttpError } from "./http_error.ts";
-import { logIn, userOf } from "./login.ts";
+import { logIn, logOut, userOf } from "./login.ts";
 import { setting } from "./settings.ts";
 
 export const api = Router();
 
 api.post("/login", (request, response) => {
   response.json(logIn(request.body?.user));
+});
+
+api.post("/logout", async (request, response) => {
+  const user = userOf(request);
+  logOut(request); // End the session first, so that it cannot replace the revoked token.
+  await transaction((sql) => revokeTokens(sql, user));
+  response.sendStatus(204);
 });
 
 api.get("/account", (request, response) => {
@@ -22,7 +29,9 @@ api.post("/token", async (request, response) => {
   const names = request.body?.names;
   if (!Array.isArray(names) || names.some((name) => typeof name !== "string"))
     throw new HttpError(400, "The request must list the names of streams.");
-  response.json(await transaction((sql) => signToken(sql, user, names)));
+  const token = await transaction((sql) => signToken(sql, user, names));
+  userOf(request); // Check again, because a logout during the wait may not cover this token.
+  response.json(token);
 });
 
 api.patch("/tenants/:tenant/orders/:id", async (request, response) => {

@@ -13,7 +13,7 @@ const sendError: ErrorRequestHandler = (error, _request, response, _next) => {
 };
 
 express()
-  .use(express.static(`${import.meta.dirname}/../dist/page`))
+  .use(express.static("data/page"))
   .use("/api", express.json(), api)
   .use(sendError)
   .listen(port, "127.0.0.1", (error) => {

@@ -4,6 +4,7 @@ import { type CollectionClient, streamName } from "@streamld/client";
 import { useCollection } from "@streamld/client/react";
 import { useState } from "react";
 import { api, demoUsers } from "./api.js";
+import { Button } from "./button.js";
 import { Table } from "./table.js";
 
 interface Member {
@@ -38,18 +39,16 @@ export function Members({ client, tenant }: { client: CollectionClient; tenant: 
               {member.role === "admin" ? (
                 "Admin"
               ) : (
-                <button type="button" onClick={() => remove(member, key)}>
-                  Remove
-                </button>
+                <Button onClick={() => remove(member, key)}>Remove</Button>
               )}
             </td>
           </>
         )}
       </Table>
       {candidates.map((user) => (
-        <button key={user} type="button" onClick={() => add(user)}>
+        <Button key={user} onClick={() => add(user)}>
           Add {user}
-        </button>
+        </Button>
       ))}
     </>
   );

@@ -4,6 +4,7 @@ import { type CollectionClient, streamName } from "@streamld/client";
 import { useCollection } from "@streamld/client/react";
 import { useState } from "react";
 import { api } from "./api.js";
+import { Button } from "./button.js";
 import { Items } from "./items.js";
 import { Table } from "./table.js";
 
@@ -25,9 +26,10 @@ export function Orders({ client, tenant, others }: Props) {
   const [rejection, setRejection] = useState<Error>();
   const [openId, setOpenId] = useState("");
   const openOrder = orders.rows.get(openId);
+  // Two requests could commit in either order, so a row's buttons are disabled while it saves.
+  const isSaving = (order: Order) => orders.pending.has(order.id);
 
   function setQuantity(order: Order, quantity: number) {
-    if (orders.pending.has(order.id)) return; // Two requests could commit in either order.
     setRejection(undefined);
     const write = () => api("PATCH", ["tenants", tenant, "orders", order.id], { quantity });
     orders.set(order.id, { ...order, quantity }, { write }).catch(setRejection);
@@ -39,6 +41,17 @@ export function Orders({ client, tenant, others }: Props) {
     orders.remove(order.id, { write }).catch(setRejection);
   }
 
+  const stepButton = (order: Order, step: 1 | -1) => (
+    <Button
+      label={`${step > 0 ? "More" : "Less"} ${order.item}`}
+      repeats
+      isDisabled={isSaving(order)}
+      onClick={() => setQuantity(order, order.quantity + step)}
+    >
+      {step > 0 ? "+" : "−"}
+    </Button>
+  );
+
   return (
     <>
       <Table title="Orders" view={orders} rejection={rejection}>
@@ -46,32 +59,18 @@ export function Orders({ client, tenant, others }: Props) {
           <>
             <th scope="row">{order.item}</th>
             <td>
-              <button
-                type="button"
-                aria-label={`Less ${order.item}`}
-                onClick={() => setQuantity(order, order.quantity - 1)}
-              >
-                −
-              </button>
+              {stepButton(order, -1)}
               <data value={order.quantity}>{order.quantity}</data>
-              <button
-                type="button"
-                aria-label={`More ${order.item}`}
-                onClick={() => setQuantity(order, order.quantity + 1)}
-              >
-                +
-              </button>
+              {stepButton(order, 1)}
             </td>
             <td>
-              <button type="button" onClick={() => setOpenId(order.id === openId ? "" : order.id)}>
-                Items
-              </button>
+              <Button onClick={() => setOpenId(order.id === openId ? "" : order.id)}>Items</Button>
             </td>
             {others.map((to) => (
               <td key={to}>
-                <button type="button" onClick={() => move(order, to)}>
+                <Button isDisabled={isSaving(order)} onClick={() => move(order, to)}>
                   Move to {to}
-                </button>
+                </Button>
               </td>
             ))}
           </>

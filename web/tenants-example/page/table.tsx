@@ -3,6 +3,7 @@
 import { StreamldError } from "@streamld/client";
 import type { CollectionView } from "@streamld/client/react";
 import type { ReactNode } from "react";
+import { NoResponseError } from "./api.js";
 
 interface Props<Row> {
   title: string;
@@ -36,9 +37,15 @@ export function Table<Row>({ title, view, rejection, children }: Props<Row>) {
       </table>
       {view.isReady && rows.length === 0 && <p>This table is empty.</p>}
       {view.stale && <p role="alert">These rows may be out of date.</p>}
-      {rejection && <p role="alert">The change failed. {rejection.message}</p>}
+      {rejection && <p role="alert">{explain(rejection)}</p>}
     </>
   );
+}
+
+function explain(rejection: Error) {
+  if (rejection instanceof NoResponseError)
+    return `${rejection.message} If it still saves the change, the table will show it.`;
+  return `The change failed. ${rejection.message}`;
 }
 
 function statusOf({ state, pending, stale }: CollectionView) {
