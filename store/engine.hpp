@@ -492,8 +492,8 @@ public:
         deadline_t deadline,
         std::string epoch = {}
     ) = 0;
-    /// Lowers a saved offset to `wanted.offset` in one step. It changes nothing if that offset is not
-    /// higher, or if the stream or the consumer does not exist.
+    /// Lowers a saved offset to `wanted.offset` in one step. It changes nothing if that offset is
+    /// not higher, or if the stream or the consumer does not exist.
     virtual boost::asio::awaitable<void>
     rewind_consumer(std::string stream, consumer_offset wanted, deadline_t deadline) = 0;
     virtual boost::asio::awaitable<offset_t>

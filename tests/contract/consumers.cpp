@@ -76,6 +76,22 @@ CONTRACT_CASE(never_saved_is_zero) {
     BOOST_TEST(store.get_offset("a", "c") == 0);
 }
 
+CONTRACT_CASE(a_rewind_only_lowers_an_existing_offset) {
+    store.publish_many("a", 5);
+    store.publish_many("b", 5);
+    store.save_offset("a", "x", 4);
+    store.save_offset("b", "x", 4);
+
+    store.loop.await(store.engine().rewind_consumer("a", {"x", 2}, in_time()));
+    store.loop.await(store.engine().rewind_consumer("a", {"x", 3}, in_time()));
+    store.loop.await(store.engine().rewind_consumer("a", {"new", 1}, in_time()));
+    store.loop.await(store.engine().rewind_consumer("missing", {"x", 1}, in_time()));
+
+    BOOST_TEST(store.get_offset("a", "x") == 2);
+    BOOST_TEST(store.get_offset("b", "x") == 4);
+    BOOST_TEST(store.loop.await(store.engine().consumers("a", in_time())).size() == 1U);
+}
+
 CONTRACT_CASE(consumers_are_listed_by_name_and_forgotten) {
     store.publish_many("a", 5);
     store.publish_many("b", 5);

@@ -54,9 +54,8 @@ boost::asio::awaitable<void> last_search::advance(
             key, result_->epoch, result_->notice.search.value(), slices_, has_client_left};
         slice = co_await shard.searches.next(rest, read);
     } else {
-        const search_cursor start = request.search.value_or(
-            search_cursor{request.start.value, request.through.value_or(store::offset_max)}
-        );
+        const search_cursor start = request.search.value_or(search_cursor{
+            request.start.value, request.through.value_or(store::offset_max)});
         slice = co_await shard.searches.first(key, start, read);
     }
     ++slices_;
@@ -85,7 +84,8 @@ void last_search::add(search_slice older) {
 }
 
 void search_to_end(subscribe_request& request) {
-    const bool needs_search = request.pattern ? !request.pattern->after : request.through || !request.view.is_simple();
+    const bool needs_search =
+        request.pattern ? !request.pattern->after : request.through || !request.view.is_simple();
     if (request.start.kind == store::start_kind::last && needs_search)
         request.full_search = std::make_shared<last_search>();
 }

@@ -12,8 +12,12 @@ boost::asio::awaitable<std::string> load_position(
     co_return found.front().position;
 }
 
-boost::asio::awaitable<saved_position>
-save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline, bool may_rewind) {
+boost::asio::awaitable<saved_position> save_position(
+    shard_services& shard,
+    store::pattern_consumer wanted,
+    store::deadline_t deadline,
+    bool may_rewind
+) {
     const store::journal_request head_only{.entries_max = 0};
     for (;;) {
         read_queue::slot engine = co_await shard.writer_reads.take_slot(deadline);

@@ -18,10 +18,14 @@ struct saved_position {
     bool has_advanced = false;
 };
 
-/// Saves the position unless a later one is saved, which only `may_rewind` replaces. A position from
-/// before a restore counts as earlier than any other. Throws errc::invalid_cursor if the new
+/// Saves the position unless a later one is saved, which only `may_rewind` replaces. A position
+/// from before a restore counts as earlier than any other. Throws errc::invalid_cursor if the new
 /// position is not one of this store.
-boost::asio::awaitable<saved_position>
-save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline, bool may_rewind = false);
+boost::asio::awaitable<saved_position> save_position(
+    shard_services& shard,
+    store::pattern_consumer wanted,
+    store::deadline_t deadline,
+    bool may_rewind = false
+);
 
 } // namespace streamld::api

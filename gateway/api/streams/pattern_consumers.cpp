@@ -66,7 +66,8 @@ answer_t save_pattern_consumer(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, position_body_bytes_max);
     wanted.position = read_position_body(request.http->body());
-    const auto saved = co_await save_position(request.shard, wanted, request.deadline(), may_rewind);
+    const auto saved =
+        co_await save_position(request.shard, wanted, request.deadline(), may_rewind);
     auto answer = json_answer(200);
     json_object(answer.body)
         .text("position", saved.position)

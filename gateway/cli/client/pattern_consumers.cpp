@@ -49,8 +49,8 @@ void delete_position(http_client::connection& gateway, http_client::request cons
     send_write(gateway, consumer);
 }
 
-/// Only the gateway can compare positions. It tries a plain save first, because a move forwards needs
-/// no admin permission.
+/// Only the gateway can compare positions. It tries a plain save first, because a move forwards
+/// needs no admin permission.
 void reset_position(
     http_client::connection& gateway,
     const http_client::request& consumer,

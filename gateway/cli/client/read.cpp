@@ -216,8 +216,6 @@ int run_read(const invocation& call) {
     if (count_starts(call) > 1) throw usage_error(std::string{single_start_advice});
     if (call.has("until") && (call.has("match") || call.has("latest")))
         throw usage_error("--until cannot be combined with --match or --latest");
-    // An empty variable in a script must not select all events.
-    if (call.has("until") && call.text("until").empty()) throw usage_error("--until needs a time");
     catch_stop_signals();
     return call.has("match") ? read_pattern(call) : range_reading(call).run();
 }

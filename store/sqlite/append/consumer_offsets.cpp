@@ -29,7 +29,9 @@ save_outcome save_offset(
     return {.offset = std::max(saved, offset), .advanced = offset > saved};
 }
 
-void rewind_consumer(write_transaction& tx, const std::string& stream, const consumer_offset& wanted) {
+void rewind_consumer(
+    write_transaction& tx, const std::string& stream, const consumer_offset& wanted
+) {
     constexpr const char* sql =
         "UPDATE streamld_consumer SET saved = ?3 WHERE stream = ?1 AND name = ?2 AND saved > ?3";
     if (const auto* const found = tx.streams().find(stream))

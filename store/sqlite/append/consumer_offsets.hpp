@@ -14,7 +14,9 @@ save_outcome save_offset(
     offset_t offset,
     const std::string& epoch
 );
-void rewind_consumer(write_transaction& tx, const std::string& stream, const consumer_offset& wanted);
+void rewind_consumer(
+    write_transaction& tx, const std::string& stream, const consumer_offset& wanted
+);
 void forget_consumer(write_transaction& tx, const std::string& stream, const std::string& consumer);
 
 } // namespace streamld::store::sqlite
