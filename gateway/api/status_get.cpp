@@ -3,9 +3,11 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/status_checks.hpp"
+#include "auth/digest.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
 #include "base/utf8.hpp"
+#include "store/common/encoding.hpp"
 
 namespace streamld::api {
 
@@ -28,18 +30,28 @@ std::string status_problems_json(const gateway_status& status) {
     return list + ']';
 }
 
+/// The same for a renewed JWT, but not for another subject or for other readable streams.
+std::string user_fingerprint(const auth::grant& allowed) {
+    std::string text = allowed.subject.empty() ? std::to_string(allowed.identity) : allowed.subject;
+    for (const std::string& pattern : allowed.patterns(&auth::permissions::subscribe))
+        text.append(1, '\0').append(pattern);
+    return store::to_hex(auth::sha256(text).substr(0, 8));
+}
+
 } // namespace
 
 answer_t get_status(exchange& request) {
     const auto status = co_await check_status(request.shared, request.rights);
     auto response = json_answer(200);
-    json_object(response.body)
-        .text("version", STREAMLD_VERSION)
+    json_object body(response.body);
+    body.text("version", STREAMLD_VERSION)
         .text("store", status.store_state)
         .raw("problems", status_problems_json(status))
         .boolean("problemsTruncated", status.has_more_problems)
-        .boolean("filtered", !request.rights.may(auth::right::subscribe, auth::any_name_with("")))
-        .close();
+        .boolean("filtered", !request.rights.may(auth::right::subscribe, auth::any_name_with("")));
+    if (const auto& allowed = request.rights.allowed())
+        body.text("user", user_fingerprint(*allowed));
+    body.close();
     co_return response;
 }
 
