@@ -20,7 +20,6 @@ const { progressOf } = await load("consumers/movement.ts");
 const { advance, short } = await load("gateway/pace.ts");
 const { Catalogue, compareNames } = await load("streams/catalogue.ts");
 const { named } = await load("dom/format.ts");
-const { publish } = await load("gateway/commands.ts");
 const { formatRoute, parseRoute } = await load("route.ts");
 
 const event = (sequence, text = "{}") => ({ kind: "event", sequence, createdAt: 0, isSnapshot: false, text });
@@ -211,22 +210,27 @@ describe("what people look for", () => {
 
   test("may be a number or a time, also as the page shows them", () => {
     const now = new Date(2026, 2, 10, 12, 0, 0);
-    const time = (...parts) => ({ time: new Date(2026, ...parts).getTime() / 1000 });
+    const from = (start, length = 1000) => ({ start, end: start + length });
+    const time = (...parts) => from(new Date(2026, ...parts).getTime());
     const expected = {
       1204: { number: 1204 },
       "1,204": { number: 1204 },
       "11:30": time(2, 10, 11, 30),
       "14:05:09": time(2, 9, 14, 5, 9), // Today that is still to come.
-      "2 h ago": time(2, 10, 10),
-      "90 min": time(2, 10, 10, 30),
+      "2 h ago": from(time(2, 10, 10).start, 1),
+      "90 min": from(time(2, 10, 10, 30).start, 1),
       "2026-01-31": time(0, 31),
       "2026-01-31 14:05": time(0, 31, 14, 5),
       "31 Jan 14:05": time(0, 31, 14, 5),
       "31 Jan 2026, 14:05:09": time(0, 31, 14, 5, 9),
-      "the end": undefined,
+      "10 Mar 23:00": time(2, 10, 23),
+      "11 Sept": time(8 - 12, 11),
+      "2026-01-31T14:05Z": from(Date.UTC(2026, 0, 31, 14, 5)),
+      "2026-01-31T14:05:09.25+0100": from(Date.UTC(2026, 0, 31, 13, 5, 9, 250), 1),
     };
 
     for (const [text, place] of Object.entries(expected)) assert.deepEqual(parsePlace(text, now), place, text);
+    assert.throws(() => parsePlace("the end", now), /Enter a sequence number/);
   });
 });
 
@@ -341,10 +345,6 @@ describe("names and addresses", () => {
 
   test("a name that begins or ends with a space is seen to do so", () => {
     assert.deepEqual(["a b", " ", "a "].map(named), ["a b", '" "', '"a "']);
-  });
-
-  test("what no stream can be called is refused before a browser makes another path of it", async () => {
-    for (const name of [".", ".."]) await assert.rejects(publish(name, "{}", {}), /cannot be named/);
   });
 
   test("an address leads back to the view that it was made for", () => {

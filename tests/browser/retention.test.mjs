@@ -12,7 +12,7 @@ import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { captureTools } from "../support/capture.mjs";
 import { connect } from "../support/client.mjs";
-import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { eventNumbers, linkTo, press, says } from "../support/dashboard.mjs";
 import { sharedGateway, startGateway } from "../support/gateway.mjs";
 import { at, call, fill } from "../support/http.mjs";
 import { startPrefixProxy } from "../support/prefix_proxy.mjs";
@@ -25,8 +25,6 @@ import { load } from "./support/sources.mjs";
 const { readAmount, writeAmount, pieces, sizes, times } = await load("retention/rule.ts");
 const { covers } = await load("retention/holds.ts");
 
-const press = (page, name) => page.getByRole("button", { name }).click();
-const says = (page, words) => page.getByText(words).waitFor();
 const shows = (page, ...numbers) => until(async () => `${await eventNumbers(page)}` === `${numbers}`, `events ${numbers}`);
 
 it("a rule's limits are read as they are written, and nothing is guessed", () => {
@@ -189,7 +187,7 @@ describe("the dashboard", () => {
     await press(page, "Preview");
     await promises.nth(1).waitFor();
 
-    assert.equal(await page.locator(".range__warning").count(), 0);
+    assert.equal(await page.getByText("This stream has keyed events").count(), 0);
   });
 
   it("compacts a stream, and warns before a trim deletes the kept events", async (t) => {

@@ -68,28 +68,6 @@ describe("the dashboard, asked for a token", () => {
     for (const tab of [page, other]) await isLive(tab);
   });
 
-  test("goes on where it was when an old token is followed by a new one", async (t) => {
-    const gateway = await startClosedGateway(t, { first: everything, next: everything });
-    await fill(gateway, "orders", 3);
-    const page = await open(t, linkTo(gateway, "orders"));
-    await answer(page, tokenOf("first"));
-    await isLive(page);
-    await page.getByRole("button", { name: "Publish" }).click();
-    await page.getByLabel("Payload (JSON)").fill('{"half":');
-
-    gateway.revoke("first");
-    await page.getByText("The token has expired or was revoked.").waitFor();
-    await publish(gateway, "orders", { n: 4 });
-    await answer(page, tokenOf("next"));
-    await page.locator("textarea:focus").waitFor();
-    await page.keyboard.type('"done"}');
-    await page.keyboard.press("Control+Enter");
-
-    await page.getByText("Published as event 5 of orders").waitFor();
-    await page.getByRole("row", { name: /"half":"done"/ }).waitFor();
-    assertDense(await eventNumbers(page), 1, 5);
-  });
-
   test("says in its place what the token does not grant, and shows the rest", async (t) => {
     const gateway = await startClosedGateway(t, { user: { subscribe: ["mine"] } });
     for (const stream of ["mine", "other"]) await fill(gateway, stream, 3);

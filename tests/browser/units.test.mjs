@@ -35,7 +35,7 @@ describe("sizes and durations in the dashboard", () => {
   it("do not mistake months for minutes in a time", () => {
     const now = new Date(10_000_000);
 
-    assert.deepEqual(parsePlace("1h30m ago", now), { time: 10_000 - 5400 });
-    assert.equal(parsePlace("2 months ago", now), undefined);
+    assert.deepEqual(parsePlace("1h30m ago", now), { start: 4_600_000, end: 4_600_001 });
+    assert.throws(() => parsePlace("2 months ago", now), /Enter a sequence number/);
   });
 });

@@ -7,6 +7,10 @@ import { publish } from "./http.mjs";
 /** The address of a stream's tail. */
 export const linkTo = (gateway, stream, rest = "") => `${gateway.base}/#/streams/${encodeURIComponent(stream)}${rest}`;
 
+export const press = (page, name) => page.getByRole("button", { name }).click();
+
+export const says = (page, words) => page.getByText(words).waitFor();
+
 /** The numbers of the events in sight, from top to bottom. */
 export const eventNumbers = (page) =>
   page

@@ -38,7 +38,7 @@ export const shopViews = {
     async open(page) {
       await page.getByLabel("Maximum events").fill("50,000");
       await press(page, "Preview");
-      await page.getByRole("button", { name: "Delete stream" }).scrollIntoViewIfNeeded();
+      await page.getByRole("button", { name: "Save rule" }).scrollIntoViewIfNeeded();
     },
     shows: "Save rule",
   },

@@ -15,9 +15,17 @@ export function describeConnection(
   reach: Reach,
   live: ConnectionStatus,
   { isWanted }: Access,
+  needsLogin: boolean,
 ): ConnectionWords {
   if (live.state === "offline")
     return { tone: "bad", words: "Offline", detail: "This device has no network connection." };
+  if (needsLogin)
+    return {
+      tone: "bad",
+      words: "Login needed",
+      detail:
+        "Your session at the proxy seems to have ended, so this page is out of date. Reload it to log in again.",
+    };
   if (reach.state === "lost") {
     const since = time(reach.since / 1000);
     return {

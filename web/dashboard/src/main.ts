@@ -9,19 +9,20 @@ import type { App } from "./app.js";
 import { describeConnection } from "./connection.js";
 import { showPatternConsumers } from "./consumers/pattern_consumers_view.js";
 import { button, element, setAttribute, setText } from "./dom/element.js";
+import { preventRepeatedActions } from "./dom/form_parts.js";
 import { Observable } from "./dom/observable.js";
 import { repeat } from "./dom/schedule.js";
-import {
-  access,
-  currentToken,
-  forgetToken,
-  isRestricted,
-  shareToken,
-  signIn,
-  tokenChange,
-} from "./gateway/access.js";
+import { access, currentToken, isRestricted, tokenChange } from "./gateway/access.js";
 import { parseKeepingPayloads } from "./gateway/event_text.js";
-import { GatewayError, reach, readText } from "./gateway/rest.js";
+import { GatewayError, reach, readJson, readText, streamPath } from "./gateway/rest.js";
+import {
+  isAddressInherited,
+  needsLogin,
+  session,
+  signIn,
+  signOut,
+  watchSession,
+} from "./gateway/session.js";
 import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
 import { parseRoute, type Route } from "./route.js";
@@ -29,8 +30,6 @@ import { showStream } from "./streams/stream_page.js";
 import { showStreams } from "./streams/streams_view.js";
 import { guardWithForm } from "./token_form.js";
 
-const page = new AbortController().signal; // Never aborted: what lives as long as the page.
-shareToken(page);
 // Somebody is waiting for the page, so it retries more often than a program would. Each tab has its own connection,
 // because a shared one would send every tail through a worker.
 const clientOptions: InternalOptions = {
@@ -51,8 +50,11 @@ const links: readonly (readonly [Route["view"], HTMLAnchorElement])[] = [
 ];
 
 document.body.append(header(), outlet);
+watchSession(outlet);
 watchMetrics();
+preventRepeatedActions();
 let shown = new AbortController();
+session.addEventListener("abort", () => shown.abort());
 window.addEventListener("hashchange", () => {
   show(catchFocus);
 });
@@ -63,19 +65,20 @@ window.addEventListener("keydown", (event) => {
   event.preventDefault();
   search.focus();
 });
-show();
+if (isAddressInherited()) void showInheritedAddress();
+else show();
 const opened = () => {
   catchFocus();
   tryLive(); // It may wait for its next try.
 };
-guardWithForm(outlet, opened, page);
+guardWithForm(outlet, opened, session);
 let wasLost = false;
 reach.watch(({ state }) => {
   const isLost = state === "lost";
   // A connection that has died in silence finds out when it is asked.
   if (isLost && !wasLost) tryLive();
   wasLost = isLost;
-}, page);
+}, session);
 
 /** The client looks at its connection when a page comes back. */
 function tryLive(): void {
@@ -89,6 +92,18 @@ function catchFocus(): void {
 
 function firstOf(selector: string): HTMLElement | null {
   return outlet.querySelector<HTMLElement>(selector);
+}
+
+/** Even the name of the previous user's stream must not appear, unless this user can read it too. */
+async function showInheritedAddress(): Promise<void> {
+  const address = location.hash;
+  const route = parseRoute(address);
+  const isReadable =
+    !("stream" in route && route.stream) ||
+    (await readJson(streamPath(route.stream)).catch(() => false));
+  if (location.hash !== address) return;
+  history.replaceState(null, "", isReadable ? undefined : "#/streams");
+  show(catchFocus);
 }
 
 /** Calls `ready` when the view is in the page. */
@@ -129,14 +144,14 @@ function header(): HTMLElement {
   const detail = element("p", "connection__detail");
   const connection = element("div", "connection", { role: "status" }, words, detail);
   const tell = () => {
-    const said = describeConnection(reach.value, app.client.status, access.value);
+    const said = describeConnection(reach.value, app.client.status, access.value, needsLogin.value);
     setAttribute(connection, "data-tone", said.tone);
     setText(words, said.words);
     // What is wrong stands there for all to see; the rest is for whoever points at it.
     words.title = said.detail;
     setText(detail, said.tone === "bad" ? said.detail : "");
   };
-  const forget = button("button button--quiet top__forget", "Sign out", forgetToken);
+  const forget = button("button button--quiet top__forget", "Sign out", signOut);
   const enter = button("button button--quiet top__forget", "Sign in", signIn);
   const showButtons = () => {
     const { token, isWanted } = access.value;
@@ -144,9 +159,10 @@ function header(): HTMLElement {
     enter.hidden = token !== undefined || isWanted || !isRestricted.value;
     tell();
   };
-  access.watch(showButtons, page);
-  isRestricted.watch(showButtons, page);
-  reach.watch(tell, page);
+  access.watch(showButtons, session);
+  isRestricted.watch(showButtons, session);
+  reach.watch(tell, session);
+  needsLogin.watch(tell, session);
   app.client.onStatus(tell);
   return element("header", "top", {}, name, nav, connection, enter, forget);
 }
@@ -155,7 +171,7 @@ function watchMetrics(): void {
   const look = async () => {
     const used = access.value;
     try {
-      const metrics = parseMetrics(await readText("./metrics"));
+      const metrics = parseMetrics(await readText("./metrics", session, "text/plain"));
       app.history.set(record(app.history.value, metrics, Date.now() / 1000));
     } catch (error) {
       if (error instanceof GatewayError && error.code === "forbidden") {
@@ -170,5 +186,5 @@ function watchMetrics(): void {
     }
   };
   // The history has no holes for whoever looks elsewhere for a while.
-  void repeat(look, () => 2000, page, { evenHidden: true });
+  void repeat(look, () => 2000, session, { evenHidden: true });
 }

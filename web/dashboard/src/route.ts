@@ -73,7 +73,8 @@ export function parseRoute(hash: string): Route {
   if (view === "activity") return { view: "activity" };
   if (view === "consumers") return { view: "pattern-consumers", match: options.get("match") ?? "" };
   if (view === "readers") return readersOf("", options);
-  if (!stream) return streamsOf(options);
+  // A request for the stream "." or ".." would go to another path.
+  if (/^\.{0,2}$/.test(stream)) return streamsOf(options);
   return streamViewOf(stream, part, options);
 }
 

@@ -1,10 +1,12 @@
 // Stands in the place of the view while the gateway asks for a token.
 
-import { element, setText } from "./dom/element.js";
+import { button, element, setText } from "./dom/element.js";
+import { describeError } from "./dom/form_parts.js";
 import { type Access, access } from "./gateway/access.js";
-import { offerToken } from "./gateway/rest.js";
+import { hasUser, offerToken, signOut } from "./gateway/session.js";
 
 const neighbourly = 100; // Milliseconds in which another tab tells the token that it has.
+const formTitle = "Sign in · streamld";
 
 /** What the view was doing waits meanwhile. `opened`: it goes on. */
 export function guardWithForm(view: HTMLElement, opened: () => void, signal: AbortSignal): void {
@@ -14,7 +16,7 @@ export function guardWithForm(view: HTMLElement, opened: () => void, signal: Abo
     clearTimeout(asking);
     if (now.isWanted)
       asking = setTimeout(() => {
-        leave = standBefore(view, now.reason);
+        leave ??= replaceWithForm(view, now.refused !== undefined);
       }, neighbourly);
     else if (leave) {
       leave();
@@ -25,20 +27,26 @@ export function guardWithForm(view: HTMLElement, opened: () => void, signal: Abo
   access.watch(look, signal);
 }
 
-function standBefore(view: HTMLElement, reason: string): () => void {
-  const focused = document.activeElement;
-  const form = tokenForm(reason);
-  view.inert = true;
-  view.after(form);
+/** The next person at the browser may be another one, so the view and its title leave the page. */
+function replaceWithForm(view: HTMLElement, wasRefused: boolean): () => void {
+  const { activeElement: focused, title } = document;
+  const scrolled = [...view.querySelectorAll("*")]
+    .map((part) => ({ part, top: part.scrollTop }))
+    .filter(({ top }) => top > 0);
+  const form = tokenForm(wasRefused);
+  view.replaceWith(form);
+  document.title = formTitle;
   form.querySelector("input")?.focus();
   return () => {
-    form.remove();
-    view.inert = false;
+    form.replaceWith(view);
+    if (document.title === formTitle) document.title = title;
+    for (const { part, top } of scrolled) part.scrollTop = top;
     if (focused instanceof HTMLElement) focused.focus();
   };
 }
 
-function tokenForm(reason: string): HTMLElement {
+function tokenForm(wasRefused: boolean): HTMLElement {
+  const reason = wasRefused ? "The token has expired or was revoked." : "";
   const outcome = element("p", "token__outcome", { id: "token-outcome", role: "status" }, reason);
   const token = element("input", "field__input", {
     type: "password",
@@ -59,9 +67,9 @@ function tokenForm(reason: string): HTMLElement {
     open.disabled = true;
     setText(outcome, ""); // The same words again would not be read out.
     try {
-      if (!(await offerToken(token.value))) fail("The gateway rejected this token.");
+      if (!(await offerToken(token.value.trim()))) fail("The gateway rejected this token.");
     } catch (error) {
-      fail(error instanceof Error ? error.message : String(error));
+      fail(describeError(error));
     }
   };
 
@@ -77,6 +85,7 @@ function tokenForm(reason: string): HTMLElement {
       "token__actions",
       {},
       open,
+      hasUser() || wasRefused ? button("button", "Sign out", signOut) : "",
       "You stay signed in until you close all dashboard tabs.",
     ),
   );

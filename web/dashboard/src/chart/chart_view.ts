@@ -5,10 +5,14 @@ import type { StreamEvent } from "@streamld/client";
 import { parseList } from "../../../client/src/chart/settings.js";
 import { fieldName } from "../../../client/src/chart/text.js";
 import type { ChartClient } from "../../../client/src/chart/types.js";
+import { parseDuration } from "../../../client/src/duration.js";
 import { copyButton } from "../dom/copy_button.js";
 import { element, setAttribute, setText } from "../dom/element.js";
+import { atMostEvery } from "../dom/schedule.js";
+import { findLast } from "../events/place_field.js";
 import { currentToken } from "../gateway/access.js";
 import { addressOf } from "../gateway/rest.js";
+import { onReplaced, trimmedThrough, type WatchedFacts } from "../gateway/stream_info.js";
 import { type ChartRoute, replaceRoute } from "../route.js";
 import { attributesOf, snippetOf } from "./attributes.js";
 import { disclosure, filterForm, picker, select } from "./controls.js";
@@ -31,6 +35,7 @@ const aggregateNames = new Map([
   ["max", "Maximum"],
 ]);
 const steps = ["", "1m", "5m", "15m", "1h", "6h", "1d"];
+const trimCheckPauseMs = 30_000;
 const embedHint =
   "Paste this into your page. A page on another origin needs --allow-origin. " +
   "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
@@ -106,6 +111,29 @@ export class ChartView {
     );
     this.element = element("div", "plots", {}, bar, filters, embed, pickers, chart);
     this.#show();
+  }
+
+  /** The gateway reports no trim of the loaded events, and no deletion of a closed stream. */
+  reloadAfterLosses(facts: WatchedFacts, signal: AbortSignal): void {
+    // The chart starts empty with each new token function.
+    const reload = () => Object.assign(this.#chart, { token: () => currentToken() });
+    onReplaced(facts, reload, signal);
+    // A retention rule trims all the time, but usually before the chart's period.
+    const reloadIfInPeriod = async () => {
+      const age = !this.#route.zoom && parseDuration(this.#chart.choices?.since?.slice(1) ?? "");
+      const end = age ? Date.now() - age * 1000 : 0;
+      if (!(await findLast(this.#route.stream, { start: 0, end }, signal)).event) reload();
+    };
+    const check = atMostEvery(
+      trimCheckPauseMs,
+      () => void reloadIfInPeriod().catch(() => {}),
+      signal,
+    );
+    let trimmed = Infinity;
+    facts.watch((known) => {
+      if (known && trimmedThrough(known.info) > trimmed) check();
+      trimmed = known ? trimmedThrough(known.info) : Infinity;
+    }, signal);
   }
 
   #change(change: Partial<ChartRoute>): void {

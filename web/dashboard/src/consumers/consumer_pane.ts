@@ -4,7 +4,8 @@ import { button, element, setText } from "../dom/element.js";
 import { confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { count } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
-import { placeField } from "../events/place_field.js";
+import { parsePlace } from "../events/place.js";
+import { findFirst, placeInput } from "../events/place_field.js";
 import { forgetConsumer, moveConsumer } from "../gateway/commands.js";
 import { linkToStream } from "../route.js";
 import { type Line, movementOf } from "./consumer_line.js";
@@ -35,8 +36,10 @@ export function consumerPane(
   };
   const move = (place: () => Promise<number> | number) => async () => {
     const to = Math.max(1, await place()) - 1;
-    const saved = await moveConsumer(stream, consumer, { from: shown.value?.offset ?? 0, to });
-    if (saved === to) return `The consumer will resume at event ${count(to + 1)}.`;
+    const from = shown.value?.offset ?? 0;
+    const saved = await moveConsumer(stream, consumer, { from, to });
+    if (saved === to)
+      return `The consumer will resume at event ${count(to + 1)}. Its offset was ${count(from)}.`;
     return `A running client saved offset ${count(saved)} in the meantime. Stop the client and try again.`;
   };
   const oldest = () => shown.value?.oldest ?? 1;
@@ -48,13 +51,13 @@ export function consumerPane(
     }),
   );
 
-  const place = placeField(stream, "sequence number or time", signal);
-  place.input.required = true;
+  const place = placeInput("sequence number or time");
+  place.required = true;
   const form = element(
     "form",
     "pane__form",
     {},
-    field("Resume at event", place.input),
+    field("Resume at event", place),
     element(
       "div",
       "actions",
@@ -72,7 +75,9 @@ export function consumerPane(
       "Stop the clients that use this consumer first. A running client continues from its own cursor and can overwrite the offset.",
     ),
   );
-  onSubmit(form, outcome, () => act(move(() => place.read(1))));
+  onSubmit(form, outcome, () =>
+    act(move(() => findFirst(stream, parsePlace(place.value), signal))),
+  );
 
   const bar = element("header", "pane__bar", {}, element("h2", "pane__title", {}, consumer));
   bar.append(button("button button--quiet", "Close", close));

@@ -10,7 +10,7 @@ import { commandLine } from "../events/first_steps.js";
 import { curl } from "../gateway/curl.js";
 import { advance } from "../gateway/pace.js";
 import { complaintOf, GatewayError, readJson, streamPath } from "../gateway/rest.js";
-import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
+import { refreshPause, type StreamFacts, trimmedThrough } from "../gateway/stream_info.js";
 import { type Consumer, consumerColumns, consumerLine, type Line } from "./consumer_line.js";
 import { consumerPane } from "./consumer_pane.js";
 import { consumerVisibility } from "./visibility.js";
@@ -30,8 +30,7 @@ export function showConsumers(
   const look = async () => {
     const consumers = await readConsumers(stream, signal);
     const now = performance.now();
-    const info = facts.value?.info;
-    const oldest = info ? (info.oldestAvailable ?? info.head + 1) : 1;
+    const oldest = trimmedThrough(facts.value?.info) + 1;
     lines = new Map(consumers.map((one) => [one.consumer, lineOf(one, lines, oldest, now)]));
     grid.setRows([...lines.values()]);
     if (opened !== undefined) selected.set(lines.get(opened));

@@ -30,6 +30,11 @@ export function checkbox(text: string): {
   return { input, label: element("label", "pane__check", {}, input, text) };
 }
 
+export function describeError(error: unknown): string {
+  if (error instanceof SyntaxError) return "The server's response is damaged. Try again.";
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** What has become of what the form did. */
 export class Outcome {
   readonly element = element("p", "outcome", { role: "status" });
@@ -43,7 +48,7 @@ export class Outcome {
   }
 
   fail(error: unknown): void {
-    this.#tell("bad", [error instanceof Error ? error.message : String(error)]);
+    this.#tell("bad", [describeError(error)]);
   }
 
   #tell(tone: string, parts: readonly (Node | string)[]): void {
@@ -70,6 +75,26 @@ export function confirmButton(label: string, question: string, act: () => void):
   return made;
 }
 
+/**
+ * The second click of a double click, and an Enter key that is held down, would repeat an action or confirm it. Buttons
+ * with a sign only step through a list.
+ */
+export function preventRepeatedActions(): void {
+  const cancel = (event: Event, selector: string) => {
+    if (!(event.target instanceof Element && event.target.closest(selector))) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  const actions = ".button:not(.button--sign)";
+  const onClick = (event: MouseEvent) => event.detail > 1 && cancel(event, actions);
+  const onKey = (event: KeyboardEvent) => {
+    if (event.key !== "Enter" || !event.repeat) return;
+    cancel(event, event.ctrlKey || event.metaKey ? "form" : `${actions}, input`);
+  };
+  window.addEventListener("click", onClick, { capture: true });
+  window.addEventListener("keydown", onKey, { capture: true });
+}
+
 /** Does the work when the form is sent, one at a time. */
 export function onSubmit(
   form: HTMLFormElement,
@@ -78,6 +103,7 @@ export function onSubmit(
 ): void {
   const send = form.querySelector<HTMLButtonElement>("button[type=submit]");
   const submit = async () => {
+    if (send?.disabled) return; // requestSubmit() ignores the button.
     if (send) send.disabled = true;
     try {
       await work();

@@ -25,8 +25,10 @@ export function eventLine(): RowView<TailRow> {
     shown = row;
     const event = row.kind === "event" ? row : undefined;
     line.classList.toggle("event--mark", event === undefined);
+    line.classList.toggle("event--trimmed", event?.isTrimmed === true);
     setText(number, event ? count(event.sequence) : "");
     setText(at, event ? moment(event.createdAt) : "");
+    at.title = at.textContent ?? "";
     setText(key, event?.key ?? "");
     key.title = event?.key ?? "";
     badge.hidden = !event?.isSnapshot;
@@ -40,6 +42,7 @@ export function eventLine(): RowView<TailRow> {
 /** What the preview does not tell. */
 function kindOf(row: TailRow): string {
   if (row.kind === "mark") return "";
+  if (row.isTrimmed) return "trimmed";
   if (row.isTombstone) return "tombstone";
   return row.form === "bytes" ? (row.contentType ?? "bytes") : "";
 }

@@ -13,6 +13,8 @@ export interface EventRow extends Content {
   readonly contentType?: string;
   /** It says that its key is gone, and has no payload. */
   readonly isTombstone?: boolean;
+  /** The stream has been trimmed since the page received it. */
+  readonly isTrimmed?: boolean;
 }
 
 /** What is said between events: that some are gone, that the log is another one. */

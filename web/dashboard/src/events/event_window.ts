@@ -103,6 +103,14 @@ export class EventWindow {
     this.#rows.push({ kind: "mark", text, beside: this.last?.sequence ?? 0 });
   }
 
+  /** Marks the events up to that number as trimmed. Returns true if any of them was unmarked. */
+  markTrimmed(through: number): boolean {
+    const isDue = (row: TailRow) => isEvent(row) && row.sequence <= through && !row.isTrimmed;
+    if (!this.#rows.some(isDue)) return false;
+    this.#rows = this.#rows.map((row) => (isDue(row) ? { ...row, isTrimmed: true } : row));
+    return true;
+  }
+
   /** Says above the oldest event that the log still has that older ones are gone. Returns how many rows are new. */
   setOldestAvailable(sequence: number): number {
     this.#oldestAvailable = sequence;

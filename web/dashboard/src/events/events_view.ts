@@ -6,7 +6,12 @@ import { atMostEvery, retry } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { describeIncomplete } from "../gateway/incomplete.js";
 import { GatewayError } from "../gateway/rest.js";
-import { noteEvent, type WatchedFacts } from "../gateway/stream_info.js";
+import {
+  noteEvent,
+  onReplaced,
+  trimmedThrough,
+  type WatchedFacts,
+} from "../gateway/stream_info.js";
 import { formatRoute } from "../route.js";
 import { EventList } from "./event_list.js";
 import type { EventRow } from "./event_row.js";
@@ -76,7 +81,7 @@ class EventsView {
       fields(route, options.head, signal),
     );
     const filters = viewFields(route);
-    bar.append(filters.toggle, this.#unlessCaptured(publishButton(this.#side, stream), signal));
+    bar.append(filters.toggle, this.#ifPublishable(publishButton(this.#side, stream), signal));
     const split = element("div", "split", {}, nothing.element, grid.element, this.#side.element);
     const notice = element("p", "notice notice--view", { role: "status", "data-tone": "quiet" });
     // An unfiltered list marks trimmed events in their place.
@@ -88,8 +93,10 @@ class EventsView {
     facts.watch((known) => {
       tail.keepUp(this.#head);
       tail.checkLog(known?.info.epoch);
+      if (known) tail.markTrimmed(known.info.epoch, trimmedThrough(known.info));
       this.#show();
     }, signal);
+    onReplaced(facts, () => this.#opened !== undefined && this.#side.close(), signal);
   }
 
   /** At the place that was left, or that the address names, or else at the live end. */
@@ -133,16 +140,18 @@ class EventsView {
         this.#opened = undefined;
         this.#keepPlace();
       });
-      const again = this.#unlessCaptured(button("button", "Publish again", publishAgain), until);
+      const again = this.#ifPublishable(button("button", "Publish again", publishAgain), until);
       return inspector(stream, event, { close, again, step: (way) => this.#step(way) });
     });
     this.#keepPlace();
   }
 
   /** A published event would make a captured stream differ from its table. */
-  #unlessCaptured(control: HTMLElement, signal: AbortSignal): HTMLElement {
+  #ifPublishable(control: HTMLElement, signal: AbortSignal): HTMLElement {
+    let isCaptured = false;
     this.#facts.watch((known) => {
-      if (known) control.hidden = known.info.capture !== undefined;
+      if (known) isCaptured = known.info.capture !== undefined;
+      control.hidden = isCaptured || known?.info.closed === true;
     }, signal);
     return control;
   }

@@ -18,18 +18,21 @@ export function emptiness(
   const isSearch = Boolean(find || keyPrefix || where);
   let said = "";
   let table = "";
+  const explain = (words: string, isCompacted = false, isClosed = false) => {
+    if (isSearch) return nothingFound(words, stream);
+    if (table || isCompacted) return noChanges(stream, table);
+    return isClosed ? closedStream(words) : noEvents(words, route);
+  };
   const show = () => {
-    const { head = 0, capture, compacted } = facts.value?.info ?? {};
+    const { head = 0, capture, compacted, closed } = facts.value?.info ?? {};
     table = capture?.table ?? table;
     const words = list.isEmpty ? whyEmpty(route, head) : "";
-    const state = JSON.stringify([words, table, compacted]);
+    const state = JSON.stringify([words, table, compacted, closed]);
     if (state === said) return;
     said = state;
     place.hidden = !words;
     list.grid.element.hidden = !place.hidden;
-    if (isSearch) place.replaceChildren(nothingFound(words, stream));
-    else if (table || compacted) place.replaceChildren(noChanges(stream, table));
-    else place.replaceChildren(noEvents(words, route));
+    place.replaceChildren(explain(words, compacted, closed));
   };
   return { element: place, show };
 }
@@ -51,6 +54,12 @@ function noEvents(words: string, { stream, key }: EventsRoute): HTMLElement {
   );
   const hint = element("p", "", {}, "This name looks like a pattern. ", chart);
   return element("section", "first", {}, element("h2", "first__title", {}, words), hint);
+}
+
+function closedStream(words: string): HTMLElement {
+  const title = element("h2", "first__title", {}, words.replace(/ yet$/, ""));
+  const hint = element("p", "", {}, "This stream is closed, so it accepts no more events.");
+  return element("section", "first", {}, title, hint);
 }
 
 function noChanges(stream: string, table: string): HTMLElement {

@@ -1,21 +1,51 @@
-// A field for a place in a stream: a number or a time.
+// A field for a place in a stream, and the search for the events at that place.
 
 import { element } from "../dom/element.js";
-import { findPlace, parsePlace, placeForms } from "./place.js";
+import { count } from "../dom/format.js";
+import { readJson, streamPath } from "../gateway/rest.js";
+import { timeMax } from "../retention/rule.js";
+import type { Place } from "./place.js";
 
-export interface PlaceField {
-  readonly input: HTMLInputElement;
-  /** The event that is there; `otherwise` where nothing was written. */
-  read(otherwise: number): Promise<number>;
+export const placeInput = (hint: string): HTMLInputElement =>
+  element("input", "field__input", { placeholder: hint, autocomplete: "off" });
+
+/** A time as a parameter of the gateway. */
+export const timeParameter = (milliseconds: number): string =>
+  new Date(Math.min(Math.max(milliseconds, 0), timeMax)).toISOString();
+
+export interface LastEvent {
+  /** Undefined if no untrimmed event fits. */
+  readonly event: { readonly sequence: number; readonly createdAt: number } | undefined;
+  readonly epoch: string;
+  /** For a time, the number of the last earlier event, even if it was trimmed. */
+  readonly head: number;
 }
 
-export function placeField(stream: string, hint: string, signal: AbortSignal): PlaceField {
-  const input = element("input", "field__input", { placeholder: hint, autocomplete: "off" });
-  const read = async (otherwise: number) => {
-    if (!input.value.trim()) return otherwise;
-    const place = parsePlace(input.value);
-    if (!place) throw new Error(placeForms);
-    return findPlace(stream, place, signal);
-  };
-  return { input, read };
+/** Finds the last event that is not later than the place. */
+export function findLast(stream: string, place: Place, signal: AbortSignal): Promise<LastEvent> {
+  const end =
+    "number" in place
+      ? `before=${place.number + 1}&limit=1`
+      : `until=${timeParameter(place.end)}&last=1`;
+  return readJson<LastEvent & { readonly events: readonly LastEvent["event"][] }>(
+    streamPath(stream, `/events?${end}`),
+    signal,
+  ).then(({ events, epoch, head }) => ({ event: events[0], epoch, head }));
+}
+
+/** Returns the number of the first event that is not earlier than the place. That event may not exist yet. */
+export async function findFirst(
+  stream: string,
+  place: Place,
+  signal: AbortSignal,
+): Promise<number> {
+  if ("number" in place) return place.number;
+  const { head } = await findLast(stream, { start: 0, end: place.start }, signal);
+  return head + 1;
+}
+
+/** Such a number is a mistake, for example a date without its hyphens. */
+export function refuseBeyondHead(place: Place, head: number): void {
+  if ("number" in place && place.number > head)
+    throw new Error(`That event does not exist. The newest event is ${count(head)}.`);
 }

@@ -76,7 +76,7 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
       attempt,
     };
     const [target, body] = [name.value, payload.read()];
-    await refuseCaptured(target);
+    await checkTarget(target);
     const { sequence } = await publish(target, body, options);
     attempt = newAttempt();
     const link = element("a", "", { href: linkToStream(target) }, target);
@@ -85,13 +85,19 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
   return form;
 }
 
-/** The form accepts any stream name, so hiding its button on a captured stream is not enough. */
-async function refuseCaptured(stream: string): Promise<void> {
+/** The form accepts any stream name, so hiding its button on a captured or closed stream is not enough. */
+async function checkTarget(stream: string): Promise<void> {
+  // A request for these names would go to another path, even if they were encoded.
+  if (stream === "." || stream === "..")
+    throw new Error(`A stream cannot be named "${stream}". Choose another name.`);
   const info = await readJson<StreamInfo>(streamPath(stream)).catch((error: unknown) => {
     // The stream may be new, or the token may only publish.
     if (error instanceof GatewayError && (error.status ?? 500) < 500) return undefined;
     throw error;
   });
+  if (!info && stream !== stream.trim())
+    throw new Error(`The name "${stream}" begins or ends with a space. Remove the space.`);
+  if (info?.closed) throw new Error("This stream is closed, so it accepts no more events.");
   if (info?.capture)
     throw new Error(
       `This stream follows the table ${info.capture.table}. Change the table instead.`,

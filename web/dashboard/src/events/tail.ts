@@ -62,7 +62,8 @@ export class Tail {
 
   /** Whether an empty window means that there are no events. */
   get isKnown(): boolean {
-    if (this.#of.search) return this.#beginning !== undefined;
+    if (this.#of.search)
+      return this.#beginning !== undefined || (this.#hasRead && this.window.from === 1);
     if (this.#isLive && !this.#opened?.hasEnded) return this.#opened?.state === "live";
     return this.#hasRead;
   }
@@ -110,10 +111,20 @@ export class Tail {
   checkLog(epoch: string | undefined): void {
     const isOther = this.#epoch !== undefined && epoch !== this.#epoch;
     this.#doubts = isOther ? this.#doubts + 1 : 0;
-    // A live one is told so by the gateway, unless there is no such stream any more.
-    if (this.#doubts < 2 || (this.#isLive && epoch !== undefined)) return;
+    const hasEnded = this.#isLive && this.#opened?.hasEnded;
+    // The gateway tells an open subscription, unless there is no such stream any more.
+    if (this.#doubts < 2 || (this.#isLive && !hasEnded && epoch !== undefined)) return;
+    if (hasEnded) {
+      this.#clear();
+      this.follow(0);
+    }
     this.#replace(epoch === undefined ? gone : replaced);
     this.#changed();
+  }
+
+  /** The gateway does not report a trim to a reader who already has the events. */
+  markTrimmed(epoch: string, through: number): void {
+    if (epoch === this.#epoch && this.window.markTrimmed(through)) this.#changed();
   }
 
   pause(by: "reader" | "scrolling"): void {

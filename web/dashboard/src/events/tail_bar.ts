@@ -1,11 +1,13 @@
 // What governs a tail: live or paused, what is looked for, which key, which place.
 
 import { button, element, setAttribute, setText } from "../dom/element.js";
+import { describeError } from "../dom/form_parts.js";
 import { count, plural } from "../dom/format.js";
 import { reach } from "../gateway/rest.js";
 import { navigate, type Route } from "../route.js";
 import type { EventList } from "./event_list.js";
-import { findPlace, parsePlace, placeForms } from "./place.js";
+import { parsePlace } from "./place.js";
+import { findFirst, refuseBeyondHead } from "./place_field.js";
 import type { TailState } from "./tail.js";
 
 export type EventsRoute = Route & { readonly view: "events" };
@@ -108,7 +110,7 @@ async function goTo(
     if (!signal.aborted) navigate({ ...route, at });
   } catch (error) {
     if (signal.aborted) return;
-    input.setCustomValidity(error instanceof Error ? error.message : String(error));
+    input.setCustomValidity(describeError(error));
     input.reportValidity();
   }
 }
@@ -122,8 +124,6 @@ async function findEvent(
 ): Promise<number | undefined> {
   if (!text.trim()) return undefined;
   const place = parsePlace(text);
-  if (!place) throw new Error(placeForms);
-  if ("number" in place && head > 0 && place.number > head)
-    throw new Error(`That event does not exist. The newest event is ${count(head)}.`);
-  return Math.max(1, await findPlace(stream, place, signal));
+  if (head > 0) refuseBeyondHead(place, head);
+  return Math.max(1, Math.min(await findFirst(stream, place, signal), head || Infinity));
 }

@@ -2,7 +2,7 @@
 
 import type { Retention, RetentionRule } from "@streamld/client";
 import { eachForOneEvent, queryOf } from "../../../client/src/http.js";
-import { GatewayError, streamPath, write } from "./rest.js";
+import { streamPath, write } from "./rest.js";
 
 export interface PublishOptions {
   readonly key: string;
@@ -20,12 +20,6 @@ export async function publish(
   payload: string | Uint8Array<ArrayBuffer>,
   options: PublishOptions,
 ): Promise<{ readonly sequence: number }> {
-  // As a part of a path these two are a way up, encoded or not: the request would go elsewhere.
-  if (stream === "." || stream === "..")
-    throw new GatewayError(
-      "invalid-name",
-      `A stream cannot be named "${stream}". Choose another name.`,
-    );
   const query = queryOf({
     key: options.key || undefined,
     ttl: options.ttl,
@@ -46,7 +40,7 @@ export interface Trimmed {
   readonly head: number;
   readonly oldestAvailable?: number;
   /** Who has not handled what goes, and how many subscriptions are open: a trial says it. */
-  readonly consumers?: readonly { readonly consumer: string; readonly offset: number }[];
+  readonly consumers?: readonly LaggingConsumer[];
   readonly subscriptions?: number;
   /** In a trial: events that compaction has kept would be deleted too. */
   readonly removesKept?: true;
@@ -67,6 +61,9 @@ export const trim = (
     (body) => "removed" in body,
   );
 
+export const closeStream = (stream: string): Promise<unknown> =>
+  write("POST", streamPath(stream, "/events?close=true"), (body) => body.closed);
+
 export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
   write("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
 
@@ -84,12 +81,18 @@ export interface StreamPreview {
   readonly events: number;
   /** The number of events that it would keep only for consumers. */
   readonly held: number;
+  /** Of the deleted events, the newest one of each key would be kept. */
+  readonly keepLatest?: true;
+  /** Events that compaction has kept would be deleted too. */
+  readonly removesKept?: true;
+  /** The stream itself would be deleted. */
+  readonly expires?: true;
   readonly expiryHeld?: true;
   readonly closes?: true;
   readonly consumers: readonly LaggingConsumer[];
 }
 
-interface RulePreview extends Pick<RetentionRule, "warnings"> {
+export interface RulePreview extends Pick<RetentionRule, "warnings"> {
   /** Only in a dry run. */
   readonly streams?: readonly StreamPreview[];
 }
@@ -110,20 +113,21 @@ export const setRule = (
     },
   );
 
+/** Says what the rule that the stream would then inherit would do. */
+export const previewRuleRemoval = (stream: string): Promise<RulePreview> =>
+  write("DELETE", streamPath(stream, "/retention?dry-run=true"), (body) => body.streams);
+
 export const removeRule = (stream: string): Promise<void> =>
   write("DELETE", streamPath(stream, "/retention"));
 
-/**
- * Moves a consumer, forth or back. A saved offset never goes back, so for that the consumer is forgotten first; if it saves
- * its own place in between, it stays there, and this says where.
- */
+/** Returns the saved offset. It can be higher after a move forwards, if a running client has just saved its own. */
 export async function moveConsumer(
   stream: string,
   consumer: string,
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<number> {
-  if (to < from) await forgetConsumer(stream, consumer);
-  const path = consumerPath(stream, consumer);
+  // A move forwards needs no admin permission.
+  const path = consumerPath(stream, consumer) + (to < from ? "?rewind=true" : "");
   const body = JSON.stringify({ offset: to });
   const saved = await write<{ offset: number }>("PUT", path, (body) => "advanced" in body, {
     body,

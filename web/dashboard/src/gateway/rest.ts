@@ -11,7 +11,7 @@ import {
 import { uploadMs } from "../../../client/src/timeouts.js";
 import { withTimeout } from "../../../client/src/timers.js";
 import { Observable } from "../dom/observable.js";
-import { currentToken, isRestricted, keepToken, refuseToken } from "./access.js";
+import { currentToken, isRestricted, refuseToken } from "./access.js";
 
 const patience = 10_000; // Milliseconds without progress until a request is aborted.
 
@@ -23,7 +23,7 @@ export type Reach =
 
 export const reach = new Observable<Reach>({ state: "unknown" });
 
-/** An answer that is no success; the code is the problem's slug, or `unreachable`. */
+/** An answer that is no success; the code is the problem's slug, `unreachable`, `login-needed` or `unknown`. */
 export class GatewayError extends Error {
   override readonly name = "GatewayError";
 
@@ -45,16 +45,34 @@ export const addressOf = (path: string): string => new URL(path, document.baseUR
 export const streamPath = (stream: string, rest = ""): string =>
   `./streams/${encodeURIComponent(stream)}${rest}`;
 
-/** Throws a GatewayError unless the request succeeds. */
-export async function readText(path: string, signal?: AbortSignal): Promise<string> {
+export interface Reply {
+  readonly response: Response;
+  readonly text: string;
+}
+
+/** Throws a GatewayError unless the response is a success of that media type, which a login page is not. */
+export async function requireType(response: Response, type: string): Promise<void> {
+  const isExpected = response.ok && response.headers.get("Content-Type")?.startsWith(type);
+  if (!isExpected) throw await problemOf(response);
+}
+
+export async function readText(
+  path: string,
+  signal?: AbortSignal,
+  type = "application/json",
+): Promise<string> {
   const { response, text } = await ask(path, signal);
-  if (!response.ok) throw await problemOf(response);
+  await requireType(response, type);
   return text;
 }
 
-export async function readJson<Body>(path: string, signal?: AbortSignal): Promise<Body> {
-  return JSON.parse(await readText(path, signal)) as Body;
+export async function parseJson<Body>({ response, text }: Reply): Promise<Body> {
+  await requireType(response, "application/json");
+  return JSON.parse(text) as Body;
 }
+
+export const readJson = async <Body>(path: string, signal?: AbortSignal): Promise<Body> =>
+  parseJson(await ask(path, signal));
 
 /** Throws a GatewayError unless the gateway confirms the write. Without `confirms`, it expects status 204. */
 export async function write<Body>(
@@ -66,19 +84,11 @@ export async function write<Body>(
   const { response } = await ask(path, undefined, { ...request, method });
   const timeout = AbortSignal.timeout(patience);
   const confirmation = await httpWith().readConfirmation(response, timeout, confirms);
-  if (!confirmation) throw await problemOf(response);
-  return confirmation as Body;
-}
-
-/** Keeps the token if the gateway takes it, and says whether it does. */
-export async function offerToken(token: string): Promise<boolean> {
-  if (!/^[!-~]+$/.test(token)) return false; // No header could have it.
-  const { response } = await send("./streamld/status", token); // It responds even if the store is down.
-  if (asksForToken(response)) return false;
-  // A token that can only publish is valid, but may not read the status.
-  if (!response.ok && response.status !== 403) throw await problemOf(response);
-  keepToken(token);
-  return true;
+  if (confirmation) return confirmation as Body;
+  const problem = await problemOf(response);
+  if (response.status < 400)
+    problem.message = `The gateway did not confirm the change. ${problem.message}`;
+  throw problem;
 }
 
 /** With `isEndless`, the caller reads the body, and only the headers have a timeout. */
@@ -96,7 +106,7 @@ export async function ask(path: string, signal?: AbortSignal, request?: RequestO
 }
 
 /** A proxy's own 401 is no business of ours. */
-function asksForToken({ status, headers }: Response): boolean {
+export function asksForToken({ status, headers }: Response): boolean {
   return status === 401 && /^Bearer\b/i.test(headers.get("WWW-Authenticate") ?? "");
 }
 
@@ -106,29 +116,27 @@ function httpWith(token?: string): Http {
 }
 
 /** The response to a write or to a failed request keeps its body. */
-async function send(
+export async function send(
   path: string,
   token: string | undefined,
   signal?: AbortSignal,
   { isEndless = false, ...request }: RequestOptions = {},
-): Promise<{ readonly response: Response; readonly text: string }> {
+): Promise<Reply> {
   const attempt = async (timeout: AbortSignal, onProgress: () => void) => {
     // The signal of withTimeout() also aborts when this function returns.
     const init = {
       cache: "default" as const,
+      // A redirect to the login of another origin would look like a network failure.
+      redirect: "manual" as const,
       ...request,
       signal: (isEndless && signal) || timeout,
     };
     const response = await httpWith(token).send(addressOf(path), init);
     const text = isEndless ? "" : await readBody(response, onProgress);
-    if (isEndless || (response.ok && !request.method)) return { response, text };
+    if (isEndless || isRedirect(response) || (response.ok && !request.method))
+      return { response, text };
     // A clone would lose its body when the request's signal aborts.
-    const { redirected, url } = response;
-    const copy = Object.defineProperties(new Response(text || null, response), {
-      redirected: { value: redirected },
-      url: { value: url },
-    });
-    return { response: copy, text };
+    return { response: new Response(text || null, response), text };
   };
   try {
     const result = await withTimeout(
@@ -155,16 +163,20 @@ function lose(reason: string): void {
   reach.set({ state: "lost", since, reason });
 }
 
-export async function problemOf(response: Response): Promise<GatewayError> {
-  const { ok, status, redirected, url } = response;
+const isRedirect = ({ type }: Response): boolean => type === "opaqueredirect";
+
+async function problemOf(response: Response): Promise<GatewayError> {
+  const { ok, status } = response;
   const refusal = await readRefusal(response, 0).catch(() => undefined);
   if (refusal && !isProxyError(refusal.type))
     return new GatewayError(refusal.type, refusal.detail, status);
-  const outcome = ok ? "The gateway did not confirm the change. " : "";
-  const redirect = redirected ? ` after a redirect to ${url.split("?")[0]}` : "";
+  const fact = `The server returned ${isRedirect(response) ? "a redirect" : `HTTP ${status}`}`;
+  if (!(ok || isRedirect(response) || status === 401 || status === 403))
+    return new GatewayError("unknown", `${fact}.`, status);
+  const advice = "If your session at a proxy has ended, reload the page to log in again.";
   return new GatewayError(
-    "unknown",
-    `${outcome}The server returned HTTP ${status}${redirect}.`,
+    "login-needed",
+    `${fact} instead of the gateway's response. ${advice}`,
     status,
   );
 }

@@ -36,16 +36,48 @@ export const refreshPause = (): number => 2000;
 /** Undefined until it is known, and while there is no such stream. */
 export type WatchedFacts = Observable<StreamFacts | undefined>;
 
+/** Returns undefined if the stream does not exist. */
+export async function readStreamInfo(
+  stream: string,
+  signal?: AbortSignal,
+): Promise<StreamInfo | undefined> {
+  try {
+    return await readJson<StreamInfo>(streamPath(stream), signal);
+  } catch (error) {
+    if (error instanceof GatewayError && error.code === "unknown-stream") return undefined;
+    throw error;
+  }
+}
+
+/** The sequence number of the last trimmed event, or 0. */
+export function trimmedThrough(
+  info: Pick<StreamInfo, "head" | "oldestAvailable"> | undefined,
+): number {
+  return info?.oldestAvailable === undefined ? (info?.head ?? 0) : info.oldestAvailable - 1;
+}
+
+/** Calls `replaced` when the stream has been deleted, recreated or restored. */
+export function onReplaced(facts: WatchedFacts, replaced: () => void, signal: AbortSignal): void {
+  let epoch: string | undefined;
+  facts.watch((known) => {
+    const previous = epoch;
+    epoch = known?.info.epoch;
+    if (previous !== undefined && previous !== epoch) replaced();
+  }, signal);
+}
+
 /** Calls `ready` after the first request, even if that fails. */
 export function watchStream(stream: string, ready: () => void, signal: AbortSignal): WatchedFacts {
   let isFirst = true;
   const facts = new Observable<StreamFacts | undefined>(undefined);
   const look = async () => {
     try {
-      const info = await readJson<StreamInfo>(streamPath(stream), signal);
-      facts.set({ info, pace: advance(facts.value?.pace, info.head, performance.now(), short) });
-    } catch (error) {
-      if (error instanceof GatewayError && error.code === "unknown-stream") facts.set(undefined);
+      const info = await readStreamInfo(stream, signal);
+      // The head of another stream of this name says nothing about the rate.
+      const pace = info?.epoch === facts.value?.info.epoch ? facts.value?.pace : undefined;
+      facts.set(info && { info, pace: advance(pace, info.head, performance.now(), short) });
+    } catch {
+      // The page's header or the view reports the failure.
     }
     if (isFirst && !signal.aborted) queueMicrotask(ready);
     isFirst = false;

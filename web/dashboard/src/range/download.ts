@@ -4,7 +4,7 @@ import type { Incomplete } from "@streamld/client";
 import { queryOf } from "../../../client/src/http.js";
 import { noticeOf } from "../../../client/src/incomplete.js";
 import type { Envelope } from "../../../client/src/wire.js";
-import { ask, problemOf, streamPath } from "../gateway/rest.js";
+import { ask, requireType, streamPath } from "../gateway/rest.js";
 
 export interface DownloadRequest {
   readonly stream: string;
@@ -75,7 +75,8 @@ async function readLines(
     isEndless: true,
   });
   if (answer.status === 409) failAsInterrupted();
-  if (!answer.ok || !answer.body) throw await problemOf(answer);
+  await requireType(answer, type);
+  if (!answer.body) failAsInterrupted();
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ;) {
     const { done, value = "" } = await reader.read().catch(failAsInterrupted);

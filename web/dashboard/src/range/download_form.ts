@@ -5,7 +5,7 @@ import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { bytes, count, plural } from "../dom/format.js";
 import { saveFile } from "../dom/save_file.js";
 import { parsePlace } from "../events/place.js";
-import { type PlaceField, placeField } from "../events/place_field.js";
+import { findLast, placeInput, timeParameter } from "../events/place_field.js";
 import { describeIncomplete } from "../gateway/incomplete.js";
 import type { StreamInfo, WatchedFacts } from "../gateway/stream_info.js";
 import {
@@ -29,15 +29,9 @@ export function downloadForm(
   facts: WatchedFacts,
   signal: AbortSignal,
 ): HTMLElement {
-  const first = placeField(stream, "oldest", signal);
-  const last = placeField(stream, "newest", signal);
-  const range = element(
-    "div",
-    "range__fields",
-    {},
-    field("From", first.input),
-    field("To", last.input),
-  );
+  const first = placeInput("oldest");
+  const last = placeInput("newest");
+  const range = element("div", "range__fields", {}, field("From", first), field("To", last));
   const rows = rowsCheckbox(range, facts, signal);
   const key = element("input", "field__input", { placeholder: "all keys", maxlength: 512 });
   const outcome = new Outcome();
@@ -61,7 +55,7 @@ export function downloadForm(
     try {
       const loading = rows.input.checked
         ? loadRows(request)
-        : loadEvents(request, first, last, facts.value?.info);
+        : loadEvents(request, first.value.trim(), last.value.trim(), facts.value?.info);
       save(stream, await loading, outcome);
     } catch (error) {
       if (!under.signal.aborted) throw error;
@@ -120,13 +114,13 @@ async function loadRows(request: DownloadRequest): Promise<DescribedDownload> {
 
 async function loadEvents(
   request: DownloadRequest,
-  from: PlaceField,
-  to: PlaceField,
+  from: string,
+  to: string,
   info: StreamInfo | undefined,
 ): Promise<DescribedDownload> {
   const { head = 0, oldestAvailable } = info ?? {};
-  const end = await to.read(Infinity);
-  const range = await readRange(request, await startOf(from), end);
+  const end = await endOf(request, to);
+  const range = await readRange(request, startOf(from), end);
   const { first, last, incomplete } = range;
   // A proxy can turn an aborted response into one that ends normally.
   if (!request.key && last > 0 && last < Math.min(end, head)) failAsInterrupted();
@@ -134,18 +128,22 @@ async function loadEvents(
     ...range,
     suffix: `${first}-${last}`,
     contents: `events ${count(first)} to ${count(last)}`,
-    isAsExpected:
-      !from.input.value && first === oldestAvailable && incomplete?.join() === "trimmed",
+    isAsExpected: !from && first === oldestAvailable && incomplete?.join() === "trimmed",
   };
 }
 
 /** The gateway gets the start as it was entered, so that it can report what is missing from there. */
-async function startOf(from: PlaceField): Promise<object> {
-  const place = parsePlace(from.input.value);
-  if (place && "time" in place) return { since: new Date(place.time * 1000).toISOString() };
-  const sequence = await from.read(0);
+function startOf(from: string): object {
+  const place = parsePlace(from || "0");
+  if ("start" in place) return { since: timeParameter(place.start) };
   // Without `after`, the range would begin with the rows that compaction has kept.
-  return { after: Math.max(sequence - 1, 0), strict: false };
+  return { after: Math.max(place.number - 1, 0), strict: false };
+}
+
+async function endOf({ stream, signal }: DownloadRequest, to: string): Promise<number> {
+  if (!to) return Infinity;
+  const place = parsePlace(to);
+  return "number" in place ? place.number : (await findLast(stream, place, signal)).head;
 }
 
 function save(stream: string, download: DescribedDownload, outcome: Outcome): void {

@@ -1,24 +1,32 @@
-// Removes the oldest events of a stream, having said what that does.
+// Deletes the oldest events of a stream, after a preview.
 
 import { button, element } from "../dom/element.js";
 import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
-import { count, plural } from "../dom/format.js";
-import { placeField } from "../events/place_field.js";
+import { count, dateAndTime, plural } from "../dom/format.js";
+import { parsePlace } from "../events/place.js";
+import { findLast, type LastEvent, placeInput, refuseBeyondHead } from "../events/place_field.js";
 import { type Trimmed, trim } from "../gateway/commands.js";
+import { readStreamInfo, trimmedThrough } from "../gateway/stream_info.js";
+import { describeLosses, keptEventsWarning, warning } from "../retention/losses.js";
 
-const namesShown = 10;
+const keepLatestLabel = "Keep the newest event of each key";
 
 export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
-  const place = placeField(stream, "sequence number or time", signal);
-  place.input.required = true;
-  const keep = checkbox("Keep the newest event of each key");
+  const input = placeInput("sequence number or time");
+  input.required = true;
+  const keep = checkbox(keepLatestLabel);
   const outcome = new Outcome();
   const check = element("button", "button", { type: "submit" }, "Preview");
   const effects = element("div", "range__effects", { hidden: true });
+  let edits = 0;
 
-  const remove = async (through: number, keepLatest: boolean) => {
+  const remove = async (through: number, keepLatest: boolean, epoch: string) => {
     effects.hidden = true;
     try {
+      if ((await readStreamInfo(stream, signal))?.epoch !== epoch)
+        throw new Error(
+          "The stream was deleted or replaced after the preview. Nothing was trimmed.",
+        );
       const { removed } = await trim(stream, through, { keepLatest });
       const events = removed > 0 ? plural(removed, "event") : "Events";
       outcome.succeed(`${events} ${keepLatest ? "compacted" : "deleted"}.`);
@@ -26,19 +34,27 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
       outcome.fail(error);
     }
   };
-  const look = async () => {
+  const preview = async () => {
     outcome.say("");
-    const through = await place.read(0);
-    const keepLatest = keep.input.checked;
+    effects.hidden = true;
+    const [place, keepLatest, editsBefore] = [parsePlace(input.value), keep.input.checked, edits];
+    const { event, epoch, head } = await findLast(stream, place, signal);
+    refuseBeyondHead(place, head);
+    // Events that compaction has kept may be newer than a time that precedes all others.
+    const through = "number" in place ? place.number : (event?.sequence ?? 0);
     const found = await trim(stream, through, { keepLatest, isTrial: true });
+    const table = (await readStreamInfo(stream, signal))?.capture?.table;
+    if (edits !== editsBefore) return;
     if (found.removed === 0 && !found.removesKept) {
       outcome.say("There are no events to delete in this range.");
       return;
     }
-    const events = found.removed > 0 ? plural(found.removed, "event") : "kept events";
-    const label = `${keepLatest ? "Compact" : "Delete"} ${events} permanently`;
-    const go = button("button button--danger", label, () => void remove(through, keepLatest));
-    effects.replaceChildren(...effectsOf(found, keepLatest), go);
+    const confirm = () => void remove(through, keepLatest, epoch);
+    effects.replaceChildren(
+      summaryOf(found, event, keepLatest),
+      ...warningsOf(found, through, keepLatest ? undefined : table),
+      button("button button--danger", labelOf(found, keepLatest), confirm),
+    );
     effects.hidden = false;
   };
 
@@ -53,39 +69,48 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
       {},
       "Deletes the oldest events. The remaining events keep their sequence numbers.",
     ),
-    field("Delete through event", place.input),
+    field("Delete through event", input),
     keep.label,
     element("div", "actions", {}, check, outcome.element),
     effects,
   );
   form.addEventListener("input", () => {
-    effects.hidden = true; // It was about another number.
+    edits += 1;
+    effects.hidden = true;
   });
-  onSubmit(form, outcome, look);
+  onSubmit(form, outcome, preview);
   return form;
 }
 
-function effectsOf(found: Trimmed, keepLatest: boolean): readonly HTMLElement[] {
-  const { head, oldestAvailable, consumers = [], subscriptions = 0 } = found;
-  const line = (words: string) => element("li", "", {}, words);
-  const left = oldestAvailable === undefined ? 0 : head - oldestAvailable + 1;
+function summaryOf(found: Trimmed, last: LastEvent["event"], keepLatest: boolean): HTMLElement {
+  const { head, subscriptions = 0 } = found;
+  const left = head - trimmedThrough(found);
   const lines = [
-    line(left > 0 ? `${plural(left, "event")} will remain.` : "No events will remain."),
+    last &&
+      `The last event to go is ${count(last.sequence)}, stored on ${dateAndTime(last.createdAt)}.`,
+    left > 0 ? `${plural(left, "event")} will remain.` : "No events will remain.",
+    keepLatest && "Live tables will still get the newest event of each key.",
+    subscriptions > 0 && `The stream has ${plural(subscriptions, "subscriber")} on this gateway.`,
   ];
-  if (keepLatest) lines.push(line("Live tables will still get the newest event of each key."));
-  if (found.removesKept)
-    lines.push(
-      element("li", "range__warning", {}, "Events that compaction has kept will be deleted too."),
-    );
-  if (subscriptions > 0)
-    lines.push(line(`The stream has ${plural(subscriptions, "subscriber")} on this gateway.`));
-  const list = element("ul", "", {}, ...lines);
-  if (consumers.length === 0) return [list];
-  const behind = consumers
-    .slice(0, namesShown)
-    .map(({ consumer, offset }) => line(`${consumer} (offset ${count(offset)})`));
-  if (consumers.length > namesShown)
-    behind.push(line(`and ${count(consumers.length - namesShown)} more`));
-  const warning = `${plural(consumers.length, "consumer")} would lose unprocessed events:`;
-  return [list, element("p", "range__warning", {}, warning), element("ul", "", {}, ...behind)];
+  return element(
+    "ul",
+    "",
+    {},
+    ...lines.flatMap((line) => (line ? element("li", "", {}, line) : [])),
+  );
+}
+
+/** `table` is the captured table whose rows the trim would remove from the stream. */
+function warningsOf(found: Trimmed, through: number, table: string | undefined): HTMLElement[] {
+  const rows = `This stream follows the table ${table}. The trim removes rows from the stream, and its readers will lack them. To prevent that, select “${keepLatestLabel}”.`;
+  return [
+    ...(found.removesKept ? [keptEventsWarning()] : []),
+    ...(table ? [warning(rows)] : []),
+    ...describeLosses(found.consumers ?? [], through - found.removed, found.removed),
+  ];
+}
+
+function labelOf({ removed }: Trimmed, keepLatest: boolean): string {
+  const events = removed > 0 ? plural(removed, "event") : "kept events";
+  return `${keepLatest ? "Compact" : "Delete"} ${events} permanently`;
 }

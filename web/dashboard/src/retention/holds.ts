@@ -1,14 +1,10 @@
-// The consumers that keep a retention rule from deleting events, or that would lose events to it.
+// The consumers that keep a retention rule from deleting events.
 
-import { element } from "../dom/element.js";
-import { count, plural } from "../dom/format.js";
 import { repeat } from "../dom/schedule.js";
-import type { LaggingConsumer, StreamPreview } from "../gateway/commands.js";
+import type { LaggingConsumer } from "../gateway/commands.js";
 import { readJson } from "../gateway/rest.js";
 import { refreshPause } from "../gateway/stream_info.js";
 import { type Problem, problemList } from "../overview/problem_list.js";
-
-const consumersShown = 5;
 
 /** The status names only one stream for the consumer of a pattern, so every matching stream whose rule waits shows it. */
 export function currentHolds(
@@ -28,26 +24,8 @@ export function currentHolds(
   return list.element;
 }
 
-export function describeConsumers(preview: StreamPreview): HTMLElement[] {
-  const { stream, events, held, expiryHeld, consumers } = preview;
-  const isHeld = held > 0 || expiryHeld;
-  if (!isHeld && (events === 0 || consumers.length === 0)) return [];
-  const items = consumers.slice(0, consumersShown).map((each) => {
-    const pattern = each.match === undefined ? "" : ` of the pattern ${each.match}`;
-    const name = `${each.consumer}${pattern} (offset ${count(each.offset)})`;
-    const command = element("code", "range__command", {}, removalCommand(stream, each));
-    return element("li", "", {}, name, isHeld ? command : "");
-  });
-  if (consumers.length > consumersShown)
-    items.push(element("li", "", {}, `and ${count(consumers.length - consumersShown)} more`));
-  const warning = isHeld
-    ? `Consumers hold back the deletion of ${expiryHeld ? "this stream" : plural(held, "event")}. Delete those that are no longer used.`
-    : `${plural(consumers.length, "consumer")} would lose unprocessed events:`;
-  return [element("p", "range__warning", {}, warning), element("ul", "", {}, ...items)];
-}
-
 /** The same command as in the gateway's status. */
-function removalCommand(stream: string, { consumer, match }: LaggingConsumer): string {
+export function removalCommand(stream: string, { consumer, match }: LaggingConsumer): string {
   const names = [match ?? stream, consumer];
   const operands = names.map(shellArgument).join(" ");
   const resemblesOption = names.some((name) => name.startsWith("-"));

@@ -7,6 +7,7 @@ import type { Observable } from "../dom/observable.js";
 import { repeat } from "../dom/schedule.js";
 import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
 import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
+import { closeForm } from "./close_form.js";
 import { deleteForm } from "./delete_form.js";
 import { currentHolds } from "./holds.js";
 import { describeOrigin } from "./origin.js";
@@ -69,7 +70,8 @@ export function showRetention(
   const title = "Current retention rule";
   const current = element("section", "range__form range__form--wide", { "aria-label": title });
   current.append(element("h2", "", {}, title), origin, limits, tally, holds);
-  outlet.append(element("div", "range", {}, current, form.element, deletion));
+  const endings = element("div", "range__rule", {}, closeForm(stream, facts, signal), deletion);
+  outlet.append(element("div", "range", {}, current, form.element, endings));
   facts.watch(() => answer && show(answer), signal);
   void repeat(look, refreshPause, signal);
 }

@@ -2,9 +2,10 @@
 
 import type { Retention } from "@streamld/client";
 import { button, element } from "../dom/element.js";
-import { checkbox, confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
-import { removeRule, setRule } from "../gateway/commands.js";
-import { describeConsumers } from "./holds.js";
+import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
+import { previewRuleRemoval, type RulePreview, removeRule, setRule } from "../gateway/commands.js";
+import { readStreamInfo, trimmedThrough } from "../gateway/stream_info.js";
+import { describeRuleEffects, warning } from "./losses.js";
 import {
   defaultTombstoneAge,
   pieces,
@@ -30,8 +31,6 @@ const amounts = [
 ] as const;
 
 const keepLatestLabel = "Keep the newest event of each key";
-const closeWarning =
-  "This stream has already been idle for that long. Saving the rule closes it permanently.";
 
 export interface RuleForm {
   readonly element: HTMLElement;
@@ -60,26 +59,31 @@ export function ruleForm(
       outcome.fail(error);
     }
   };
+  const effectsOf = async ({ streams }: RulePreview) =>
+    describeRuleEffects(streams?.[0], trimmedThrough(await readStreamInfo(stream)));
+  const offer = (parts: readonly HTMLElement[], label: string, confirm: () => void) => {
+    effects.replaceChildren(...parts, button("button button--danger", label, confirm));
+    effects.hidden = false;
+  };
   const look = async () => {
     outcome.say("");
     const rule = fields.read();
-    const { warnings, streams } = await setRule(stream, rule, { isTrial: true });
+    const preview = await setRule(stream, rule, { isTrial: true });
+    const parts = [
+      ...describeRule(rule, isCaptured(), preview.warnings),
+      ...(await effectsOf(preview)),
+    ];
     if (JSON.stringify(fields.read()) !== JSON.stringify(rule)) return; // It was edited meanwhile.
-    const preview = streams?.[0];
-    const save = () => void change(setRule(stream, rule), "Rule saved.");
-    effects.replaceChildren(
-      ...describeRule(rule, isCaptured(), warnings),
-      ...(preview ? describeConsumers(preview) : []),
-      ...(preview?.closes ? [element("p", "range__warning", {}, closeWarning)] : []),
-      button("button button--danger", "Save rule", save),
-    );
-    effects.hidden = false;
+    offer(parts, "Save rule", () => void change(setRule(stream, rule), "Rule saved."));
   };
-  const drop = () => void change(removeRule(stream), "Rule removed.");
-  const remove = confirmButton(
-    "Remove rule",
-    "Confirm removal (the stream may then inherit a rule)",
-    drop,
+  const previewRemoval = async () => {
+    outcome.say("");
+    const hint = element("p", "", {}, "Without its own rule, the stream may inherit one.");
+    const parts = [hint, ...(await effectsOf(await previewRuleRemoval(stream)))];
+    offer(parts, "Confirm removal", () => void change(removeRule(stream), "Rule removed."));
+  };
+  const remove = button("button", "Remove rule", () =>
+    previewRemoval().catch((error: unknown) => outcome.fail(error)),
   );
   remove.hidden = true;
   const check = element("button", "button", { type: "submit" }, "Preview");
@@ -121,10 +125,10 @@ export function describeRule(
   const items = sentencesOf(rule, isCaptured).map((words) => element("li", "", {}, words));
   const list = element("ul", "range__list", {}, ...items);
   const keyed = `This stream has keyed events, and the rule can delete the current value of a key. To prevent that, select “${keepLatestLabel}”.`;
-  const texts = (warnings ?? []).map((warning) =>
-    warning.includes("--keep-latest") ? keyed : `Warning: ${warning}.`,
+  const texts = (warnings ?? []).map((text) =>
+    text.includes("--keep-latest") ? keyed : `Warning: ${text}.`,
   );
-  return [list, ...texts.map((text) => element("p", "range__warning", {}, text))];
+  return [list, ...texts.map(warning)];
 }
 
 function ruleFields() {

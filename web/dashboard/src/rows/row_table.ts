@@ -63,6 +63,18 @@ export class RowTable {
     if (previous) this.#countCells(previous.event, -1);
   }
 
+  /** Removes the rows whose events are not later than that number. Returns true if there were any. */
+  removeThrough(sequence: number): boolean {
+    const before = this.size;
+    // The map is in the order of the events.
+    for (const { event } of this.#rows.values()) {
+      if (event.sequence > sequence) break;
+      this.#sorted = undefined; // Removing many rows from it one by one would take quadratic time.
+      this.apply({ ...event, isTombstone: true });
+    }
+    return this.size < before;
+  }
+
   /** Later changes modify the returned array. */
   inOrder(order: RowOrder): readonly Row[] {
     const isSame = order.sort === this.#order.sort && order.descending === this.#order.descending;

@@ -1,7 +1,7 @@
 // The current rows of a stream. It uses a subscription rather than a collection, because it needs each row's event, an
 // incremental sort and a memory limit.
 
-import type { Client } from "@streamld/client";
+import type { Client, Subscription } from "@streamld/client";
 import { element, setText } from "../dom/element.js";
 import { searchField } from "../dom/form_parts.js";
 import { count, plural } from "../dom/format.js";
@@ -11,7 +11,8 @@ import { wordsOf } from "../events/content.js";
 import { rowOf } from "../events/event_row.js";
 import { inspector } from "../events/inspector.js";
 import { searchFor } from "../events/search.js";
-import type { WatchedFacts } from "../gateway/stream_info.js";
+import { describeIncomplete } from "../gateway/incomplete.js";
+import { type StreamInfo, trimmedThrough, type WatchedFacts } from "../gateway/stream_info.js";
 import { navigate, type RowsRoute, replaceRoute } from "../route.js";
 import { type Explanation, emptyState } from "../streams/empty_state.js";
 import { LiveStatus } from "../streams/live_status.js";
@@ -55,7 +56,24 @@ export class RowsView {
     this.#side = new SidePane(() => grid, signal);
     const split = element("div", "split", {}, this.#empty.element, grid, this.#side.element);
     this.elements = [this.#toolbar(signal), this.#notice, split];
-    this.#subscribe(client, signal);
+    const update = atMostEvery(200, () => this.#show(), signal);
+    let subscription = this.#subscribe(client, update, signal);
+    facts.watch((known) => {
+      if (known && known.info.epoch === subscription.epoch) this.#removeTrimmed(known.info);
+      else if (subscription.hasEnded) {
+        // The subscription of a closed stream has ended, so the gateway cannot report the deletion.
+        this.#loading = new RowTable();
+        this.#wasDeleted = !known;
+        subscription = this.#subscribe(client, update, signal);
+      }
+      update();
+    }, signal);
+  }
+
+  /** A new reader would not get these rows either. */
+  #removeTrimmed(info: StreamInfo): void {
+    if (!info.compacted && !this.#loading && this.#table.removeThrough(trimmedThrough(info)))
+      this.#lossNotice = describeIncomplete(["rows-lost"]);
   }
 
   #toolbar(signal: AbortSignal): HTMLElement {
@@ -74,8 +92,7 @@ export class RowsView {
     return element("div", "bar", {}, find.form, prefix.form, state);
   }
 
-  #subscribe(client: Client, signal: AbortSignal): void {
-    const update = atMostEvery(200, () => this.#show(), signal);
+  #subscribe(client: Client, update: () => void, signal: AbortSignal): Subscription {
     const subscription = client.subscribe<string>(this.#route.stream, {
       from: "latest",
       keyPrefix: this.#route.keyPrefix || undefined,
@@ -99,7 +116,7 @@ export class RowsView {
       onStale: update,
     });
     this.#status.follow(subscription);
-    this.#facts.watch(update, signal);
+    return subscription;
   }
 
   #change(change: Partial<RowsRoute>): void {

@@ -45,8 +45,15 @@ export class Catalogue {
 
   /** Reads the next thousand; after the last ones it begins again. */
   async readNext(signal: AbortSignal): Promise<void> {
+    const known = this.#entries.length;
     this.#next = await this.#read({ after: this.#next, limit: pageLength }, signal);
     if (this.#next === undefined) this.#endRound();
+    // Many streams have been created since the last round, so the following pages have more of them.
+    else if (
+      this.#entries.length - known > pageLength / 2 ||
+      this.#next === this.#entries.at(-1)?.info.stream
+    )
+      this.#isComplete = false;
   }
 
   /** What was not seen is gone: a gateway can come back with another store. */

@@ -52,7 +52,10 @@ export function pastActivity(stream: string, signal: AbortSignal): HTMLElement {
     const activity = await readActivity(stream, span, signal);
     if (span !== spans[Number(choice.value)]) return; // Another was chosen meanwhile.
     if (activity) show(activity, span.label.toLowerCase());
-    else setText(words, "No events have been published yet.");
+    else {
+      setText(words, "No events have been published yet.");
+      for (const part of [bars, ends]) part.replaceChildren();
+    }
   };
   const lookNow = () => void look().catch(() => undefined);
   choice.addEventListener("change", lookNow);

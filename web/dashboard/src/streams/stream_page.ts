@@ -99,8 +99,11 @@ function showView(
   const { stream, view } = route;
   if (view !== "rows" && view !== "chart") outlet.append(pastActivity(stream, signal));
   if (view === "rows") outlet.append(...new RowsView(route, app.client, facts, signal).elements);
-  else if (view === "chart") outlet.append(new ChartView(route, app.client).element);
-  else if (view === "events") showEvents(outlet, route, app, facts, signal);
+  else if (view === "chart") {
+    const chart = new ChartView(route, app.client);
+    chart.reloadAfterLosses(facts, signal);
+    outlet.append(chart.element);
+  } else if (view === "events") showEvents(outlet, route, app, facts, signal);
   else if (view === "consumers") showConsumers(outlet, stream, facts, signal);
   else if (view === "readers") showReaders(outlet, route, signal);
   else if (view === "retention") showRetention(outlet, stream, facts, signal);
