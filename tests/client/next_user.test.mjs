@@ -8,8 +8,8 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { describe, it } from "node:test";
 import { setImmediate as nextTask } from "node:timers/promises";
-import { createCollection } from "@tanstack/db";
-import { streamCollectionOptions } from "../../web/client/dist/collection.js";
+import { createCollection, createLiveQueryCollection } from "@tanstack/db";
+import { rowId, streamCollectionOptions } from "../../web/client/dist/collection.js";
 import { watchStreams } from "../../web/client/dist/store.js";
 import { allTransports, connect, record } from "../support/client.mjs";
 import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
@@ -347,6 +347,44 @@ describe("after a change of user", { concurrency: true }, () => {
     reconnect();
     await until(() => `${[...todos.keys()]}` === "2", "the remaining row");
     await todos.cleanup();
+  });
+
+  it("a TanStack DB collection is not ready until it has the next user's rows, and its live queries continue", async (t) => {
+    const shop = randomUUID();
+    for (const org of ["north", "south"]) await publish(gateway, `${org}.${shop}`, { org }, { query: "?key=1" });
+    const { client, become } = await logIn(t, sign("ann", "north"));
+    const getKey = ({ org }) => rowId(`${org}.${shop}`, "1");
+    const rows = createCollection(streamCollectionOptions({ client, stream: { match: `*.${shop}` }, getKey }));
+    const query = createLiveQueryCollection((builder) => builder.from({ rows }));
+    const orgsOf = async (collection) => (await within(collection.toArrayWhenReady(), "the rows")).map(({ org }) => org);
+    assert.deepEqual([await orgsOf(rows), await orgsOf(query)], [["north"], ["north"]]);
+    const statuses = [];
+    rows.on("status:change", ({ status }) => statuses.push(status));
+
+    await become(null);
+    assert.deepEqual([rows.isReady(), query.size], [false, 0]);
+    const loaded = orgsOf(rows);
+    await become(sign("bob", "south"));
+
+    assert.deepEqual([await loaded, await orgsOf(query)], [["south"], ["south"]]);
+    assert.deepEqual(statuses, ["loading", "ready"]);
+    await query.cleanup();
+    await rows.cleanup();
+  });
+
+  it("a TanStack DB collection reports that the next user is refused, and loads for the one after", async (t) => {
+    const [org, stream] = await addOrganization("tea");
+    await publish(gateway, stream, { id: 1 }, { query: "?key=1" });
+    const { client, become } = await logIn(t, sign("ann", org));
+    const rows = createCollection(streamCollectionOptions({ client, stream, getKey: ({ id }) => id }));
+    await rows.preload();
+
+    await become(sign("bob", "other"));
+    await assert.rejects(within(rows.toArrayWhenReady(), "the refusal"), { code: "forbidden" });
+    await become(sign("eve", org));
+
+    assert.equal((await within(rows.toArrayWhenReady(), "the rows")).length, 1);
+    await rows.cleanup();
   });
 
   it("a TanStack DB transaction that the application is still saving fails, and its row disappears", async (t) => {

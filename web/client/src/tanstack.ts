@@ -40,6 +40,7 @@ interface Mutation<Row> {
 }
 
 interface Sync<Row> {
+  readonly collection?: object;
   begin(): void;
   write(message: { type: Mutation<Row>["type"]; value: Row }): void;
   commit(): unknown;
@@ -130,6 +131,8 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     const reopen = () => {
       const rows = [...(opened.table?.mirror.rows ?? [])];
       close();
+      isReady = false;
+      markLoading(to.collection);
       open();
       to.begin();
       // Unlike deletions, a truncation does not wait for the pending transactions.
@@ -169,6 +172,23 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     ...handlers,
     utils: { incomplete: () => incomplete },
   };
+}
+
+interface CollectionInternals {
+  readonly _lifecycle?: { status: string; hasBeenReady: boolean; setStatus?(status: string): void };
+  readonly _sync?: { preloadPromise: unknown };
+}
+
+/**
+ * Makes `preload()` and `toArrayWhenReady()` wait for the next `markReady`. TanStack DB 0.15 has no public way back to
+ * `loading` except `cleanup()`, which ends all live queries permanently. Replace this function when it has one.
+ */
+function markLoading({ _lifecycle: lifecycle, _sync: sync }: CollectionInternals = {}): void {
+  if (!lifecycle?.setStatus || !sync || lifecycle.status === "loading") return;
+  sync.preloadPromise = null;
+  lifecycle.hasBeenReady = false;
+  lifecycle.status = "idle";
+  lifecycle.setStatus("loading");
 }
 
 /** TanStack DB shows the rows of a transaction until it ends, so it must end when its user leaves. */
