@@ -1,10 +1,11 @@
 import { callOut } from "./callout.js";
 import type { Connection } from "./connection/connection.js";
-import type { Author, Token } from "./credentials.js";
+import type { Author, Credentials, Token } from "./credentials.js";
 import { Deliveries } from "./deliveries.js";
-import { StreamldError, userChanged } from "./errors.js";
+import { handedOver, StreamldError, userChanged } from "./errors.js";
 import { judgeFailure } from "./failures.js";
 import { type Ask, Http } from "./http.js";
+import { onRestore, userCheckMs } from "./page_restore.js";
 import { readEvents, readMatching } from "./pages.js";
 import { PatternReader } from "./pattern_reader.js";
 import { publishMany } from "./publish_many.js";
@@ -14,8 +15,8 @@ import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
 import { ConnectionSet } from "./subscriptions/connection_set.js";
-import { nextTask } from "./timers.js";
-import type { TokenChange } from "./token_change.js";
+import { nextTask, withTimeout } from "./timers.js";
+import { departure, type TokenChange } from "./token_change.js";
 import type { Settings } from "./transports.js";
 import type {
   AddressedEvent,
@@ -109,11 +110,11 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
   }
 
   read(stream: string, options: ReadOptions = {}): Promise<ReadResult> {
-    return this.#ask([stream], (http) => readEvents(http, stream, options, this.deliveries));
+    return this.#read(stream, (http) => readEvents(http, stream, options, this.deliveries));
   }
 
   readMatching<Payload = unknown>(match: string, options: PatternReadOptions = {}) {
-    return this.#ask([match], (http) => readMatching(http, match, options)) as Promise<
+    return this.#read(match, (http) => readMatching(http, match, options)) as Promise<
       PatternPage<Payload>
     >;
   }
@@ -255,6 +256,10 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     for (const reader of this.#readers) reader.close();
   }
 
+  get credentials(): Credentials {
+    return this.#settings.credentials;
+  }
+
   enter(reader: Reader): void {
     this.#connections.enter(reader);
   }
@@ -271,6 +276,30 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
         if (call < token.call) write.abort(userChanged());
     }
     for (const connection of this.#connections.all) connection.setToken(token, change);
+    this.#tellViews(change);
+  }
+
+  /** No link of a cached page is used again, because it has the credential of the user who left. */
+  #suspend(): void {
+    this.credentials.suspend();
+    for (const connection of this.#connections.all) connection.disconnect("the page was left");
+  }
+
+  #checkUser(): void {
+    this.#suspend(); // Not every browser reports a freeze.
+    const { restore } = this.credentials;
+    const check = restore && this.credentials.renew();
+    for (const connection of this.#connections.all) connection.wake();
+    if (!check) return;
+    // Many token functions throw after a logout. The writes still wait for a token, which decides about them.
+    withTimeout(userCheckMs, () => check).catch(() => {
+      if (restore !== this.credentials.restore || this.#over.signal.aborted) return;
+      this.generation += 1;
+      this.#tellViews({ ...departure, rejectsWrites: false });
+    });
+  }
+
+  #tellViews(change: TokenChange): void {
     // A listener can add and remove others.
     for (const listener of [...this.tokenListeners])
       if (this.tokenListeners.has(listener)) callOut(listener, change);
@@ -285,6 +314,18 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
     if (signal?.aborted) reader.close();
     else this.enter(reader);
     return reader;
+  }
+
+  /** The response to a read can arrive after the page has been restored for another user. */
+  #read<Result>(name: string, work: (http: Http) => Promise<Result>): Promise<Result> {
+    const { credentials } = this;
+    return this.#ask([name], async (http) => {
+      const { handovers } = credentials;
+      const result = await work(http);
+      if (credentials.restore) await credentials.current();
+      if (handovers !== credentials.handovers) throw handedOver();
+      return result;
+    });
   }
 
   /** Makes plain requests, and repeats them once if a new token can help. */
@@ -418,6 +459,13 @@ class StreamldClient implements Required<Client>, Carrier, RenewalSource {
       for (const connection of this.#connections.all) connection.wake();
     };
     const { signal } = this.#over;
+    signal.addEventListener(
+      "abort",
+      onRestore(
+        () => this.#checkUser(),
+        () => this.#suspend(),
+      ),
+    );
     for (const type of ["online", "offline", "pageshow"])
       globalThis.addEventListener?.(type, wake, { signal });
     globalThis.document?.addEventListener("visibilitychange", wake, { signal });

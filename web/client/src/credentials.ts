@@ -1,5 +1,13 @@
+import { type Deferred, deferred } from "./callout.js";
 import { nextTask, withTimeout } from "./timers.js";
-import { claimsOf, judgeToken, type TokenChange, type TokenHistory } from "./token_change.js";
+import {
+  claimsOf,
+  departure,
+  haveSameUser,
+  judgeToken,
+  type TokenChange,
+  type TokenHistory,
+} from "./token_change.js";
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
@@ -28,6 +36,20 @@ export interface Author {
   readonly identified?: Promise<unknown>;
 }
 
+interface Restore {
+  /** The calls that had started before it. They can return the previous user, so their results are not used. */
+  readonly calls: number;
+  /** False if the page was left before a call had named its user. */
+  readonly hadUser: boolean;
+  readonly checked: Deferred<void>;
+}
+
+interface RunningCall extends Pick<Token, "names"> {
+  readonly fetched: Promise<unknown>;
+  /** After a restore, this is the result of the next call. */
+  readonly result: Promise<Token>;
+}
+
 export interface CredentialsHost {
   /** The streams and patterns of all open subscriptions, presence keys and pending calls. */
   names(): string[];
@@ -45,11 +67,15 @@ export class Credentials {
   token: Token | undefined;
   /** The number of calls that have started. */
   calls = 0;
+  /** The number of times that the page was restored from the back/forward cache for another user. */
+  handovers = 0;
+  /** Defined from the page's stay in that cache until the function has named the user. There is no token meanwhile. */
+  restore: Restore | undefined;
   readonly exist: boolean;
   readonly canRenew: boolean;
   readonly #options: Pick<ClientOptions, "token" | "authorize">;
   readonly #host: CredentialsHost;
-  #running: (Pick<Token, "names"> & { readonly result: Promise<Token> }) | undefined;
+  #running: RunningCall | undefined;
   #next: Promise<Token> | undefined;
   #history: TokenHistory | undefined;
   /** The user whom the newest `renew` returns. */
@@ -87,7 +113,7 @@ export class Credentials {
     if (this.token && this.token.call > call) return this.token;
     if (this.#running && this.calls > call) return this.#running.result;
     // Waiting for the next task lets all subscriptions of one rendering share a call.
-    this.#next ??= Promise.allSettled([this.#running?.result])
+    this.#next ??= Promise.allSettled([this.#running?.fetched])
       .then(nextTask)
       .then(() => this.#call());
     return this.#next;
@@ -101,6 +127,17 @@ export class Credentials {
     const result = this.newerThan();
     if (this.canRenew) this.#renewal = { call: this.calls + 1, identified: result.catch(() => {}) };
     return result;
+  }
+
+  /** Drops the token of a cached page, and sets `restore` if the client has ever asked for one. */
+  suspend(): void {
+    if (!this.canRenew || !(this.calls || this.#next)) return;
+    const isRenewing = this.#renewal.call > this.#finishedCalls;
+    const hadUser = !!this.#history && !isRenewing && this.restore?.hadUser !== false;
+    // The writes that wait for an unfinished `renew` precede the restore.
+    if (isRenewing) this.#renewal.call = this.#finishedCalls;
+    this.restore = { calls: this.calls, hadUser, checked: this.restore?.checked ?? deferred() };
+    this.token = undefined;
   }
 
   /**
@@ -147,18 +184,13 @@ export class Credentials {
     this.#host.closed.throwIfAborted();
     const call = ++this.calls;
     const names = authorize && this.#nextNames();
-    const result = fetchToken(names ? () => authorize([...names].sort()) : token).then(
+    const fetched = fetchToken(names ? () => authorize([...names].sort()) : token);
+    const isOutdated = () => call <= (this.restore?.calls ?? 0);
+    const result = fetched.then(
       (text) => {
         this.#running = undefined;
         this.#host.closed.throwIfAborted();
-        const [change, history] = judgeToken(text, call <= this.#renewal.call, this.#history);
-        if (!text || change.endsPresence) this.forgetNames();
-        const fetched = { text, call, names };
-        this.#history = history;
-        this.token = fetched;
-        this.#asksAfter = 0;
-        this.#host.onToken(fetched, change);
-        return fetched;
+        return isOutdated() ? this.newerThan() : this.#adopt({ text, call, names });
       },
       (error) => {
         this.#running = undefined;
@@ -166,8 +198,28 @@ export class Credentials {
         throw error;
       },
     );
-    this.#running = { names, result };
+    this.#running = { names, fetched, result };
     return result;
+  }
+
+  #adopt(token: Token): Token {
+    const { text, call } = token;
+    const { restore } = this;
+    const previous = this.#history?.token;
+    const isRequested = !!restore || call <= this.#renewal.call;
+    const [judged, history] = judgeToken(text, isRequested, this.#history);
+    // A cached page has missed any logout, so a token that may be another user's counts as one.
+    const isHandover = restore && (!restore.hadUser || (previous && !haveSameUser(previous, text)));
+    const change = isHandover ? departure : judged;
+    if (isHandover) this.handovers += 1;
+    if (!text || change.endsPresence) this.forgetNames();
+    restore?.checked.resolve();
+    this.restore = undefined;
+    this.#history = history;
+    this.token = token;
+    this.#asksAfter = 0;
+    this.#host.onToken(token, change);
+    return token;
   }
 
   #nextNames(): Set<string> {

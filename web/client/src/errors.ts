@@ -4,7 +4,8 @@ import type { FailedBatch, Gap, PublishedBatch, StoredRange } from "./types.js";
  * An error from the gateway or the client. `code` is one of:
  * - an error slug of the gateway, such as `forbidden`, `invalid-payload` or `payload-too-large`;
  * - `closed`: the client was closed;
- * - `user-changed`: the user logged out or changed before a write was confirmed. It may have been stored;
+ * - `user-changed`: the user logged out or changed before a write was confirmed. It may have been stored. After a
+ *   restore from the back/forward cache, it also ends a read or a loop that has the previous user's events;
  * - `gap`: the error is a GapError;
  * - `abandoned`: a loop has reached the end of a stream that its writer did not finish;
  * - `unreachable`: a read, deletion, retention call or `publishEach` got no response. The client does not retry these;
@@ -70,3 +71,7 @@ export const reasonOf = (error: unknown): string => {
   // Only Node says that fetch has failed at a redirect, and it does not give the target.
   return /redirect/.test(`${error.cause}`) ? "the URL redirects" : unreachable;
 };
+
+/** Ends a read or a loop that has the previous user's events. */
+export const handedOver = () =>
+  new StreamldError("user-changed", "the page was restored for another user");

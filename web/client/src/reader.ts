@@ -1,6 +1,7 @@
 import { callOut, type Deferred, deferred, report } from "./callout.js";
+import type { Credentials } from "./credentials.js";
 import type { Deliveries, Delivery } from "./deliveries.js";
-import { StreamldError } from "./errors.js";
+import { handedOver, StreamldError } from "./errors.js";
 import { addLosses, hasLostRows, withStale } from "./incomplete.js";
 import type { LocalFilter } from "./local_filter.js";
 import {
@@ -47,6 +48,8 @@ const lateStart = { since: "-15s" };
 export interface Carrier {
   /** Undefined in the shared worker, because each tab keeps its own. */
   readonly deliveries?: Deliveries;
+  /** Undefined in the shared worker, which is never in the back/forward cache. */
+  readonly credentials?: Pick<Credentials, "restore" | "handovers">;
   /** Subscribes from `nextStart` on. */
   enter(reader: Reader): void;
   leave(reader: Reader): void;
@@ -117,6 +120,8 @@ export abstract class Reader<Position = unknown> {
   #losses: Incomplete;
   #queue: Entry<Position>[] = [];
   #queueSize = 0;
+  /** The client's `handovers` when the oldest queued entry arrived. */
+  #queuedAt: number | undefined;
   #isFull = false;
   /** The value that `stale` will have after the queued events. */
   #endsStale = false;
@@ -243,20 +248,17 @@ export abstract class Reader<Position = unknown> {
     this.#isIterated = true;
     try {
       for (;;) {
-        const next = this.#queue.shift();
+        const next = this.#dequeue();
         if (next) {
           this.position = next.position;
           this.#makeRoom(next.size);
           if ("event" in next) yield this.#lend(next.event, next.delivery);
           else next.tell();
           this.#lent.isInLoop = false;
-        } else if (this.state === "closed") {
+        } else if (this.state === "closed" && this.#queue.length === 0) {
           return await this.#endLoop();
         } else {
-          // Asleep first: the gap may end the subscription at once.
-          const sleep = new Promise<void>((wake) => this.#sleepers.push(wake));
-          if (this.#gap) void this.#settleGap(this.#gap);
-          await sleep;
+          await this.#sleep();
         }
       }
     } finally {
@@ -405,6 +407,22 @@ export abstract class Reader<Position = unknown> {
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
+  /** After a restore from the back/forward cache, the queue waits until the client has checked its user. */
+  #dequeue(): Entry<Position> | undefined {
+    const { restore, handovers } = this.#carrier.credentials ?? {};
+    if (this.#queue.length > 0 && handovers !== this.#queuedAt) throw handedOver();
+    return restore ? undefined : this.#queue.shift();
+  }
+
+  #sleep(): Promise<void> {
+    // Asleep first: the gap may end the subscription at once.
+    const sleep = new Promise<void>((wake) => this.#sleepers.push(wake));
+    if (this.#queue.length > 0)
+      void this.#carrier.credentials?.restore?.checked.promise.then(() => this.#wake());
+    else if (this.#gap) void this.#settleGap(this.#gap);
+    return sleep;
+  }
+
   #lend(event: StreamEvent, delivery: Partial<Delivery> = {}): StreamEvent {
     this.#lent = delivery;
     delivery.last = event.sequence;
@@ -443,6 +461,7 @@ export abstract class Reader<Position = unknown> {
   }
 
   #enqueue(entry: Entry<Position>): void {
+    if (this.#queue.length === 0) this.#queuedAt = this.#carrier.credentials?.handovers;
     this.#queue.push(entry);
     this.#queueSize += entry.size;
     this.#wake();

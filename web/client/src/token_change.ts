@@ -38,6 +38,19 @@ export function judgeToken(
   return [change, isReplaced ? { result, sub, isLoggedOut: true } : { ...history, result }];
 }
 
+/** The effects of a user who has left, or who cannot be told from the next one. */
+export const departure: TokenChange = {
+  rejectsWrites: true,
+  resetsViews: true,
+  refreshesWatches: true,
+  replacesLinks: true,
+  endsPresence: true,
+};
+
+/** True only if the tokens are equal, or are JWTs with the same `sub`. */
+export const haveSameUser = (a: string | undefined, b: string | undefined): boolean =>
+  a === b || (!!subjectOf(a) && subjectOf(a) === subjectOf(b));
+
 function effectsOf(
   previous: string | undefined,
   result: string | undefined,

@@ -40,6 +40,11 @@ export class FeedClock {
     this.knownUntil = Math.max(this.#confirmedUntil, this.knownUntil - durationMs);
   }
 
+  /** The page was in the back/forward cache. Its client reconnects, so the pause does not count as sleep. */
+  resume(): void {
+    this.#tickedAt = performance.now();
+  }
+
   /** Extends the known time. Returns false instead if the machine has slept or its clock has been set. */
   tick(): boolean {
     const isContinuous =

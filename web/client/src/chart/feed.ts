@@ -2,14 +2,17 @@
 // It drops them as soon as its token may no longer read them.
 
 import { retryDelay } from "../backoff.js";
+import { fetchToken } from "../credentials.js";
 import { unreachable } from "../errors.js";
 import type { GapError, StreamldError } from "../index.js";
+import { onRestore, userCheckMs } from "../page_restore.js";
 import type { PatternReaderOptions } from "../pattern_reader.js";
 import type { EventPage } from "../records.js";
 import { afterRenewal, isRefusal, onTokenChange } from "../renewals.js";
 import type { StreamReaderOptions } from "../stream_reader.js";
 import { silenceMs, silenceTimeout } from "../timeouts.js";
-import { type Cancel, watchdog } from "../timers.js";
+import { type Cancel, nextTask, watchdog, withTimeout } from "../timers.js";
+import { haveSameUser, identityOf } from "../token_change.js";
 import type { Client, StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";
@@ -66,6 +69,9 @@ export class Feed {
   #borrowed: ChartClient | undefined;
   #cancelReopening: Cancel | undefined;
   #cancelFollowing: Cancel | undefined;
+  #cancelChecking: Cancel | undefined;
+  /** Undefined until the current attempt has loaded its table. */
+  #loadedWith: { readonly token: string | undefined } | undefined;
   #mismatches = 0;
   #failures = 0;
   #received = 0;
@@ -92,6 +98,10 @@ export class Feed {
       return;
     }
     this.#cancelFollowing = onTokenChange(access.client, "resetsViews", () => this.#startEmpty());
+    this.#cancelChecking = onRestore(() => {
+      this.clock.resume();
+      if (typeof access.token === "function") void this.#checkUser();
+    });
     this.#start(0);
   }
 
@@ -109,6 +119,8 @@ export class Feed {
 
   close(): void {
     this.#cancelFollowing?.();
+    this.#cancelChecking?.();
+    this.#cancelChecking = undefined;
     this.#endAttempt();
   }
 
@@ -141,6 +153,19 @@ export class Feed {
     this.#clear();
   }
 
+  /** After a restore, the feed cannot rely on a client, because a past period has no subscription. */
+  async #checkUser(): Promise<void> {
+    const { table } = this;
+    const loaded = this.#loadedWith;
+    if (!loaded) return this.#startEmpty(); // A running load can have the previous user's token.
+    await nextTask(); // The page's own listeners may first have to update its user.
+    const isSame = await withTimeout(userCheckMs, () => fetchToken(this.#access.token)).then(
+      (token) => haveSameUser(loaded.token, token),
+      () => false,
+    );
+    if (!isSame && this.#cancelChecking && table === this.table) this.#startEmpty();
+  }
+
   /** Without a subscription through the page's client, only a load shows what its new token may read. */
   #reloadAfterRenewal(): void {
     this.#cancelReopening?.();
@@ -156,6 +181,7 @@ export class Feed {
     if (this.settings.until) this.#reloadAfterRenewal();
     this.#attempt = new AbortController();
     this.#received = 0;
+    this.#loadedWith = undefined;
     const { signal } = this.#attempt;
     const run = async () => {
       await pause(delayMs, signal);
@@ -199,6 +225,7 @@ export class Feed {
     )
       return this.#load(sample, { ...choices, since: "all" }, signal);
     signal.throwIfAborted();
+    this.#loadedWith = { token: this.#requests.token };
     this.#loadedAt = response.nowMs;
     this.clock.set(response.nowMs);
     this.#droppedBefore = -Infinity;
@@ -253,7 +280,7 @@ export class Feed {
   }
 
   #borrowClient(signal: AbortSignal): ChartClient {
-    const client = borrowClient(this.#access, this.#requests.identity, signal);
+    const client = borrowClient(this.#access, identityOf(this.#requests.token), signal);
     this.#borrowed = client;
     signal.addEventListener(
       "abort",

@@ -4,7 +4,7 @@ import { Addresses } from "../addresses.js";
 import { fetchToken } from "../credentials.js";
 import { Http, queryOf } from "../http.js";
 import { withTimeout } from "../timers.js";
-import { identityOf, subjectOf } from "../token_change.js";
+import { subjectOf } from "../token_change.js";
 import type { ClientOptions } from "../types.js";
 import type { Settings } from "./settings.js";
 import type { ChartClient } from "./types.js";
@@ -35,8 +35,8 @@ export const fetchWithCookies: typeof fetch = async (url, init) => {
 };
 
 export class Requests {
-  /** The identity of the latest request. */
-  identity: string | undefined;
+  /** The token of the latest request. */
+  token: string | undefined;
   /** The `sub` of the latest token that had one. */
   subject: string | undefined;
   readonly #access: Access;
@@ -60,7 +60,7 @@ export class Requests {
     const path = match ? patternPath : `streams/${encodeURIComponent(stream)}/${resource}`;
     const settings = { addresses: new Addresses(url), fetch: fetchWithCookies, parse: JSON.parse };
     const http = new Http(settings, (await fetchToken(token)) || undefined);
-    this.identity = identityOf(http.token);
+    this.token = http.token;
     this.subject = subjectOf(http.token) ?? this.subject;
     const read = (over: AbortSignal, onProgress: () => void) =>
       http.ask<Body>(

@@ -76,10 +76,15 @@ export class Connection {
     }
   }
 
+  /** Ends the link at once, so that nothing more arrives with its credential. */
+  disconnect(reason: string): void {
+    this.#lose({ reason });
+  }
+
   setToken(token: Token, change: TokenChange): void {
     if (change.endsPresence) this.requests.forgetPresence();
     if (change.replacesLinks) {
-      this.#lose({ reason: "the token changed" });
+      this.disconnect("the token changed");
       this.wake();
     } else if (this.#traffic.token) {
       if (token.text !== this.#traffic.token.text) this.#authenticate(token.text);
