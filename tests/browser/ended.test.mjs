@@ -69,7 +69,7 @@ describe("in the dashboard, a stream that is closed", () => {
     const rule = { headers: { "Content-Type": "application/json" }, body: '{"closeAfter":1}' };
     await until(async () => (await call(gateway, "PUT", at("idle", "/retention?dry-run=true"), rule)).json.streams[0], "an idle second");
     await page.getByRole("button", { name: "Preview" }).click();
-    await page.getByText("Saving the rule closes it permanently").waitFor();
+    await page.getByText("The rule closes it permanently").waitFor();
     await page.getByRole("button", { name: "Save rule" }).click();
     await page.getByText("Rule saved.").waitFor();
 
