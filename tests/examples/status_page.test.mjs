@@ -19,7 +19,7 @@ import { configuration } from "../support/manual_site.mjs";
 import { namedBlock } from "../support/named_block.mjs";
 import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { deleteStream, setRule, trimmedTo } from "../support/retention.mjs";
-import { seedChecks } from "../support/status_page.mjs";
+import { checksOf, seedChecks } from "../support/status_page.mjs";
 import { until } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
 
@@ -82,13 +82,6 @@ async function readRows(page) {
 async function readOutages(page, selector = "#failures tr:not(.current)") {
   const rows = await page.locator(selector).evaluateAll((all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
   return rows.map(([service, start, duration]) => [service, /\d\d:\d\d/.exec(start)[0], minutesIn(duration)]);
-}
-
-/** One check per minute until now. `isOk` gets the minutes before now, and returns undefined for no check. */
-function checksOf(key, minutes, isOk) {
-  const now = secondsAgo(0);
-  const all = Array.from({ length: minutes + 1 }, (_, index) => minutes - index).map((ago) => ({ key, time: now - 60 * ago, ok: isOk(ago) }));
-  return all.filter(({ ok }) => ok !== undefined);
 }
 
 describe("the status page", () => {
@@ -304,11 +297,11 @@ describe("the status page", () => {
       checksOf("api", 20, (ago) => ago < 10),
     );
     await deleteStream(gateway, "status.failures");
-    await shows(await open(t, gateway.base + path), "#summary, #omitted", "1 service up", "The failures could not be read.");
+    await shows(await open(t, gateway.base + path), "#summary, #omitted", "1 service up", "The causes could not be read.");
 
     const restricted = await startGateway(t, { store: gateway.store, args: ["--anonymous-grant", '{"subscribe":["status.checks"]}'] });
     const page = await open(t, restricted.base + path);
-    await shows(page, "#summary, #omitted", "1 service up", "The failures could not be read.");
+    await shows(page, "#summary, #omitted", "1 service up", "The causes could not be read.");
     await check(gateway, "api", { ok: false });
     await shows(page, "#summary", "1 service down");
   });
@@ -401,6 +394,7 @@ describe("the status page", () => {
   it("shows markup as text, and tolerates payloads of another shape", async (t) => {
     const gateway = await startGateway(t);
     const name = "<b>api</b>";
+    await check(gateway, name, { ok: null });
     await check(gateway, name, null);
     const fail = (payload) => publish(gateway, "status.failures", payload, { query: `?key=${encodeURIComponent(name)}` });
     await fail({ status: "<i>" });

@@ -33,7 +33,14 @@ export function monthOfChecks() {
   );
 }
 
-/** Stores the checks at their `time`, in seconds, in a gateway on SQLite, and restarts it. */
+/** One check per minute until now. `isOk` gets the minutes before now, and returns undefined for no check. */
+export function checksOf(key, minutes, isOk) {
+  const now = Math.floor(Date.now() / 1000);
+  const all = Array.from({ length: minutes + 1 }, (_, index) => minutes - index).map((ago) => ({ key, time: now - 60 * ago, ok: isOk(ago) }));
+  return all.filter(({ ok }) => ok !== undefined);
+}
+
+/** Stores the checks at their `time`, in seconds, in a gateway on SQLite, and restarts it. A failure can have a `status`. */
 export async function seedChecks(gateway, checks = monthOfChecks()) {
   const failures = checks.filter(({ ok }) => !ok);
   await publishEnvelopes(
@@ -44,7 +51,7 @@ export async function seedChecks(gateway, checks = monthOfChecks()) {
   await publishEnvelopes(
     gateway,
     "status.failures",
-    failures.map(({ key, time }) => ({ key, payload: { status: key === "api" ? "000" : "503", time } })),
+    failures.map(({ key, time, status = key === "api" ? "000" : "503" }) => ({ key, payload: { status, time } })),
   );
 
   // A publisher cannot set the time of storage.
