@@ -307,8 +307,9 @@ endif()
 target_compile_definitions(streamld PRIVATE $<$<BOOL:${STREAMLD_STATIC}>:STREAMLD_STATIC>)
 target_link_libraries(streamld PRIVATE streamld_gateway streamld_options)
 target_link_options(streamld PRIVATE LINKER:-z,relro,-z,now)
-if(STREAMLD_PORTABLE)
-  # The compiler's runtime is newer than that of the distributions on which the program runs.
+if(STREAMLD_PORTABLE AND NOT STREAMLD_STATIC)
+  # The compiler's runtime is newer than that of the distributions on which the program runs. After -static-pie, these
+  # options would make GCC link the shared C library, and the program would crash at its start.
   target_link_options(streamld PRIVATE -static-libstdc++ -static-libgcc)
 endif()
 set_target_properties(streamld PROPERTIES STREAMLD_OWN_SQLITE ON)
