@@ -30,11 +30,14 @@ std::string status_problems_json(const gateway_status& status) {
     return list + ']';
 }
 
-/// The same for a renewed JWT, but not for another subject or for other readable streams.
+/// The same for a renewed JWT, even without a subject, but not for another user or other streams.
 std::string user_fingerprint(const auth::grant& allowed) {
-    std::string text = allowed.subject.empty() ? std::to_string(allowed.identity) : allowed.subject;
-    for (const std::string& pattern : allowed.patterns(&auth::permissions::subscribe))
-        text.append(1, '\0').append(pattern);
+    std::string text = allowed.is_user ? allowed.subject : std::to_string(allowed.identity);
+    for (const auto list : {&auth::permissions::subscribe, &auth::permissions::publish}) {
+        text += '\n';
+        for (const std::string& pattern : allowed.patterns(list))
+            text.append(1, '\0').append(pattern);
+    }
     return store::to_hex(auth::sha256(text).substr(0, 8));
 }
 

@@ -98,11 +98,29 @@ describe("times in the dashboard", () => {
     }
     await previewTrim(page, "20251231");
     await says(page, "That event does not exist. The newest event is 3.");
+    await previewTrim(page, "2026-05-01");
+    await says(page, "That time is in the future: 1 May 2026, 00:00:00.");
     await previewTrim(page, "30 d ago");
     await says(page, "There are no events to delete");
     await previewTrim(page, "31 Dec 23:59");
     await says(page, "The last event to go is 2, stored on 31 Dec 2025, 23:59:00.");
     await assertAccessible(page, "the preview of a trim");
+  });
+
+  test("a trim takes the kept events by time only if all of them are older", async (t) => {
+    const times = [1, 2, 3].map((date) => Date.UTC(2024, 2, date, 12));
+    const gateway = await startWithDatedStreams(t, ["kept"], times);
+    await call(gateway, "DELETE", at("kept", "/events?through=3&keep-latest=true"));
+    const page = await open(t, linkTo(gateway, "kept", "/range"));
+
+    for (const [place, sentence] of [
+      ["2024-03-02", "To trim those, enter a sequence number."],
+      ["2", "The events after 2 will remain."],
+      ["2024-03-05", "No events will remain."],
+    ]) {
+      await previewTrim(page, place);
+      await says(page, sentence);
+    }
   });
 
   test("a download ends, and a consumer resumes, on the right side of a time", async (t) => {
@@ -116,6 +134,9 @@ describe("times in the dashboard", () => {
     const [download] = await Promise.all([page.waitForEvent("download"), press(page, /^Download$/)]);
 
     assert.deepEqual((await readFile(await download.path(), "utf8")).match(/(?<="sequence":)\d/g), ["2", "3"]);
+    await page.getByLabel("To", { exact: true }).fill("2024-03-01");
+    await press(page, /^Download$/);
+    await says(page, "nothing to download from 1 Mar 2024, 12:00:01 to 1 Mar 2024, 00:00:00.");
     await page.getByRole("link", { name: "Consumers" }).click();
     await page.getByRole("row", { name: "billing" }).click();
     for (const [time, event] of Object.entries({ "2024-03-05": 5, "2024-03-02 12:00": 2, "2024-03-02 12:01": 3 })) {
@@ -213,6 +234,19 @@ describe("an action of the dashboard", () => {
 
     await says(page, "Nothing was trimmed.");
     assert.equal(await countOf(gateway, "again"), 5);
+  });
+
+  test("does not trim the events of a consumer that its preview did not name", async (t) => {
+    await fill(gateway, "late", 5);
+    const page = await open(t, linkTo(gateway, "late", "/range"));
+    await previewTrim(page, "4");
+    await says(page, "1 event will remain.");
+    await saveOffset(gateway, "late", "billing", 1);
+
+    await press(page, "Delete 4 events");
+
+    await says(page, "A consumer would now lose more than the preview said.");
+    assert.equal(await countOf(gateway, "late"), 5);
   });
 
   test("says that a trim removes the rows of a captured stream", async (t) => {

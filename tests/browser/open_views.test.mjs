@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
-import { linkTo, says } from "../support/dashboard.mjs";
+import { linkTo, press, says } from "../support/dashboard.mjs";
 import { sharedGateway, startGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
 import { deleteStream } from "../support/retention.mjs";
@@ -40,7 +40,7 @@ describe("an open view", () => {
       });
 
   for (const [name, address] of Object.entries(views))
-    test(`${name} ${name === "Events" ? "marks" : "drops"} what is trimmed`, async (t) => {
+    test(`${name} ${name === "Rows" ? "drops" : "marks"} what is trimmed`, async (t) => {
       const stream = `trimmed-${name}`;
       for (const key of ["old-key", "new-key", "new-last"]) await publishRow(stream, key);
       const page = await open(t, linkTo(gateway, stream, address));
@@ -52,7 +52,10 @@ describe("an open view", () => {
       if (name === "Events") {
         await page.getByRole("row", { name: /old-key trimmed/ }).waitFor();
         assert.equal(await page.getByRole("row", { name: /trimmed/ }).count(), 1);
+        await call(gateway, "DELETE", at(stream, "/events?through=2&keep-latest=true"));
+        await page.getByRole("row", { name: /new-key compacted/ }).waitFor();
       } else {
+        if (name === "Chart") await press(page, "Load again");
         await until(async () => (await keyIn(page, "old-key").count()) === 0, "the trimmed key goes");
         await keyIn(page, "new-key").first().waitFor();
         if (name === "Rows") await says(page, "Rows may be missing");

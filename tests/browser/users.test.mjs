@@ -9,10 +9,10 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
-import { dateIn, dateSoon, jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
+import { bearer, dateIn, dateSoon, jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
 import { linkTo, press, says } from "../support/dashboard.mjs";
 import { startGateway } from "../support/gateway.mjs";
-import { fill, publish, streamInfo } from "../support/http.mjs";
+import { call, fill, publish, streamInfo } from "../support/http.mjs";
 import { saveOffset } from "../support/retention.mjs";
 
 const secret = "a-secret-of-more-than-thirty-two-bytes";
@@ -37,8 +37,7 @@ const goBack = (page) => page.evaluate(() => void setTimeout(() => history.back(
 const everythingIn = (page) =>
   page.evaluate(() => {
     const values = [...document.querySelectorAll("input, textarea")].map(({ value }) => value);
-    const charts = [...document.querySelectorAll("streamld-chart")].map((chart) => chart.shadowRoot?.innerHTML);
-    return [document.title, document.body.innerHTML, ...values, ...charts].join(" ");
+    return [document.title, document.body.innerHTML, ...values].join(" ");
   });
 
 /** All text of the user "ann" contains "private". */
@@ -120,6 +119,12 @@ describe("the dashboard's user", () => {
       await assertForgotten(page, "after Back");
       await signIn(other, sign("bob"));
     },
+    async "a revocation and a reload"(page, gateway) {
+      await revokeAnn(gateway);
+      await formOf(page).waitFor();
+      await page.reload();
+      await signIn(page, sign("bob"));
+    },
     "a new cookie": (page, gateway) => setCookie(page, gateway, sign("bob")),
     async "a new cookie, and Back"(page, gateway) {
       await page.goto(`${gateway.base}/healthz`);
@@ -144,6 +149,13 @@ describe("the dashboard's user", () => {
 
       await page.getByRole("row", { name: "bob.public" }).waitFor();
       await assertForgotten(page, "the first view");
+      for (const entry of ["the trim form", "the rule"]) {
+        const entries = await page.evaluate(() => navigation.currentEntry.index);
+        await goBack(page);
+        await page.waitForFunction((index) => navigation.currentEntry.index === index - 1 && location.hash === "#/streams", entries);
+        await page.getByRole("row", { name: "bob.public" }).waitFor();
+        await assertForgotten(page, `Back to ${entry}`);
+      }
       await visitEveryView(page, gateway, "bob", "public", (view) => assertForgotten(page, view));
     });
 
@@ -165,6 +177,27 @@ describe("the dashboard's user", () => {
     await says(page, "Published as event 202 of shared");
     assert.ok(await page.locator(".event__number", { hasText: /^100$/ }).isVisible(), "the list has not moved");
     assert.equal(await page.title(), "shared · streamld");
+  });
+
+  test("is the same after the renewal of a JWT without a subject, unless its streams change", async (t) => {
+    const gateway = await startClosedGateway(t, {}, ["--jwt-keys", operatorFile(secret, t)]);
+    const userOf = async (claims) => (await call(gateway, "GET", "/streamld/status", { headers: bearer(jwt("HS256", secret, claims)) })).json.user;
+
+    const user = await userOf({ streamld: grantOf("ann"), jti: "1" });
+
+    assert.equal(await userOf({ streamld: grantOf("ann"), jti: "2" }), user);
+    assert.notEqual(await userOf({ streamld: grantOf("bob") }), user);
+    assert.notEqual(await userOf({ streamld: grantOf("ann"), sub: "bob" }), user);
+  });
+
+  test("needs no login if a proxy blocks only the status", async (t) => {
+    const gateway = await startGateway(t);
+    const page = await open(t, `${gateway.base}/#/streams`);
+    await page.route("**/streamld/status", (route) => route.fulfill({ status: 403, body: "Forbidden" }));
+
+    for (let polls = 0; polls < 3; polls += 1) await page.waitForResponse("**/streamld/status");
+
+    await says(page, "Connected");
   });
 
   test("does not send a waiting publish as the next user, who stays in a stream that both can read", async (t) => {

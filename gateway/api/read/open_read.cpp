@@ -194,8 +194,9 @@ boost::asio::awaitable<void> locate_end(exchange& client, subscribe_request& req
     );
     request.through = end.after;
     if (request.epoch.empty()) request.epoch = end.info.bounds.epoch;
-    // The kept events are known to precede the time only if an untrimmed event does.
-    if (end.after <= end.info.bounds.horizon) request.includes_kept = false;
+    // The kept events are known to precede the time only if an untrimmed or the last event does.
+    const bool ends_earlier = end.info.last_event_at < until.value / 1000;
+    if (end.after <= end.info.bounds.horizon && !ends_earlier) request.includes_kept = false;
 }
 
 boost::asio::awaitable<void> search_one_slice(

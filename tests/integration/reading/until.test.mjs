@@ -82,6 +82,9 @@ describe("until", () => {
     assert.equal(early.text, "");
     assert.match(early.headers["streamld-incomplete"], /compacted/);
     assert.equal(numbers(await readAll(gateway, "compacted", { query: `until=${kept[5]}` })), "1,2,3,4");
+    await call(gateway, "DELETE", at("compacted", "/events?through=5&keep-latest=true"));
+    assert.equal(numbers(await readAll(gateway, "compacted", { query: `until=${kept[5]}` })), "");
+    assert.equal(numbers(await readAll(gateway, "compacted", { query: "until=2199-01-01" })), "1,2,3,4,5");
   });
 
   test("it is refused where it has no meaning", async () => {

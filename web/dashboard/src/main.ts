@@ -16,6 +16,8 @@ import { access, currentToken, isRestricted, tokenChange } from "./gateway/acces
 import { parseKeepingPayloads } from "./gateway/event_text.js";
 import { GatewayError, reach, readJson, readText, streamPath } from "./gateway/rest.js";
 import {
+  claimAddress,
+  identified,
   isAddressInherited,
   needsLogin,
   session,
@@ -25,7 +27,7 @@ import {
 } from "./gateway/session.js";
 import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
-import { parseRoute, type Route } from "./route.js";
+import { parseRoute, type Route, replaceAddress } from "./route.js";
 import { showStream } from "./streams/stream_page.js";
 import { showStreams } from "./streams/streams_view.js";
 import { guardWithForm } from "./token_form.js";
@@ -56,7 +58,7 @@ preventRepeatedActions();
 let shown = new AbortController();
 session.addEventListener("abort", () => shown.abort());
 window.addEventListener("hashchange", () => {
-  show(catchFocus);
+  void showAddress(catchFocus);
 });
 window.addEventListener("keydown", (event) => {
   const isTyping = event.target instanceof Element && event.target.matches("input, textarea");
@@ -65,8 +67,7 @@ window.addEventListener("keydown", (event) => {
   event.preventDefault();
   search.focus();
 });
-if (isAddressInherited()) void showInheritedAddress();
-else show();
+void showAddress();
 const opened = () => {
   catchFocus();
   tryLive(); // It may wait for its next try.
@@ -94,24 +95,34 @@ function firstOf(selector: string): HTMLElement | null {
   return outlet.querySelector<HTMLElement>(selector);
 }
 
-/** Even the name of the previous user's stream must not appear, unless this user can read it too. */
-async function showInheritedAddress(): Promise<void> {
-  const address = location.hash;
+async function showAddress(ready?: () => void): Promise<void> {
+  shown.abort();
+  shown = new AbortController();
+  const { signal } = shown;
+  outlet.replaceChildren();
+  if (isAddressInherited()) {
+    document.title = "streamld";
+    await identified;
+  }
+  const address = isAddressInherited() && (await withoutPrivateParts(location.hash));
+  if (signal.aborted || session.aborted) return;
+  if (address) replaceAddress(address);
+  claimAddress();
+  show(address ? catchFocus : ready);
+}
+
+/** The query has text that the previous user typed, and even the name of a stream can be private. */
+async function withoutPrivateParts(address: string): Promise<string> {
   const route = parseRoute(address);
   const isReadable =
     !("stream" in route && route.stream) ||
     (await readJson(streamPath(route.stream)).catch(() => false));
-  if (location.hash !== address) return;
-  history.replaceState(null, "", isReadable ? undefined : "#/streams");
-  show(catchFocus);
+  return isReadable ? address.split("?")[0] || "#/" : "#/streams";
 }
 
 /** Calls `ready` when the view is in the page. */
 function show(ready = () => {}): void {
   const route = parseRoute(location.hash);
-  shown.abort();
-  shown = new AbortController();
-  outlet.replaceChildren();
   const section = "stream" in route && route.stream ? "streams" : route.view;
   for (const [view, link] of links) setAttribute(link, "aria-current", view === section && "page");
   document.title = `${titleOf(route)} · streamld`;

@@ -179,15 +179,19 @@ export function navigate(route: Route): void {
   const target = formatRoute(route);
   if (location.hash !== target) location.hash = target;
   else {
-    history.replaceState(null, "");
+    replaceAddress(target);
     window.dispatchEvent(new HashChangeEvent("hashchange"));
   }
 }
 
 /** Updates the address of the view that is shown, unless the browser is already on its way to another view. */
 export function replaceRoute(route: Route): void {
-  if (parseRoute(location.hash).view === route.view)
-    history.replaceState(null, "", formatRoute(route));
+  if (parseRoute(location.hash).view === route.view) replaceAddress(formatRoute(route));
+}
+
+/** Replaces the current entry of the browser's history, but keeps its user; see session.ts. */
+export function replaceAddress(address: string, state: object = {}): void {
+  history.replaceState({ ...state, user: history.state?.user }, "", address);
 }
 
 export const linkToEvents = (stream: string): string => `${linkToStream(stream)}/events`;

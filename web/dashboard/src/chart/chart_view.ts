@@ -7,8 +7,7 @@ import { fieldName } from "../../../client/src/chart/text.js";
 import type { ChartClient } from "../../../client/src/chart/types.js";
 import { parseDuration } from "../../../client/src/duration.js";
 import { copyButton } from "../dom/copy_button.js";
-import { element, setAttribute, setText } from "../dom/element.js";
-import { atMostEvery } from "../dom/schedule.js";
+import { button, element, setAttribute, setText } from "../dom/element.js";
 import { findLast } from "../events/place_field.js";
 import { currentToken } from "../gateway/access.js";
 import { addressOf } from "../gateway/rest.js";
@@ -35,7 +34,6 @@ const aggregateNames = new Map([
   ["max", "Maximum"],
 ]);
 const steps = ["", "1m", "5m", "15m", "1h", "6h", "1d"];
-const trimCheckPauseMs = 30_000;
 const embedHint =
   "Paste this into your page. A page on another origin needs --allow-origin. " +
   "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
@@ -114,26 +112,36 @@ export class ChartView {
   }
 
   /** The gateway reports no trim of the loaded events, and no deletion of a closed stream. */
-  reloadAfterLosses(facts: WatchedFacts, signal: AbortSignal): void {
-    // The chart starts empty with each new token function.
-    const reload = () => Object.assign(this.#chart, { token: () => currentToken() });
+  watchLosses(facts: WatchedFacts, signal: AbortSignal): void {
+    const reload = () => {
+      notice.hidden = true;
+      // The chart starts empty with each new token function.
+      Object.assign(this.#chart, { token: () => currentToken() });
+    };
+    const notice = element(
+      "p",
+      "notice notice--view",
+      { role: "status", hidden: true },
+      "The chart may include events that were trimmed after it loaded. ",
+      button("button", "Load again", reload),
+    );
+    this.#chart.before(notice);
     onReplaced(facts, reload, signal);
     // A retention rule trims all the time, but usually before the chart's period.
-    const reloadIfInPeriod = async () => {
-      const age = !this.#route.zoom && parseDuration(this.#chart.choices?.since?.slice(1) ?? "");
-      const end = age ? Date.now() - age * 1000 : 0;
-      if (!(await findLast(this.#route.stream, { start: 0, end }, signal)).event) reload();
+    const check = async () => {
+      const period = { start: 0, end: this.#periodStart() };
+      if (!(await findLast(this.#route.stream, period, signal)).event) notice.hidden = false;
     };
-    const check = atMostEvery(
-      trimCheckPauseMs,
-      () => void reloadIfInPeriod().catch(() => {}),
-      signal,
-    );
     let trimmed = Infinity;
     facts.watch((known) => {
-      if (known && trimmedThrough(known.info) > trimmed) check();
+      if (known && trimmedThrough(known.info) > trimmed && notice.hidden) check().catch(() => {});
       trimmed = known ? trimmedThrough(known.info) : Infinity;
     }, signal);
+  }
+
+  #periodStart(): number {
+    const age = parseDuration(this.#chart.choices?.since?.slice(1) ?? "");
+    return Date.parse(this.#route.zoom?.split("/")[0] ?? "") || (age ? Date.now() - age * 1000 : 0);
   }
 
   #change(change: Partial<ChartRoute>): void {

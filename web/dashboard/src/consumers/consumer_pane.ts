@@ -2,10 +2,9 @@
 
 import { button, element, setText } from "../dom/element.js";
 import { confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
-import { count } from "../dom/format.js";
+import { count, plural } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
-import { parsePlace } from "../events/place.js";
-import { findFirst, placeInput } from "../events/place_field.js";
+import { findFirst, parsePastPlace, placeInput } from "../events/place_field.js";
 import { forgetConsumer, moveConsumer } from "../gateway/commands.js";
 import { linkToStream } from "../route.js";
 import { type Line, movementOf } from "./consumer_line.js";
@@ -38,8 +37,7 @@ export function consumerPane(
     const to = Math.max(1, await place()) - 1;
     const from = shown.value?.offset ?? 0;
     const saved = await moveConsumer(stream, consumer, { from, to });
-    if (saved === to)
-      return `The consumer will resume at event ${count(to + 1)}. Its offset was ${count(from)}.`;
+    if (saved === to) return describeMove(from, to, oldest());
     return `A running client saved offset ${count(saved)} in the meantime. Stop the client and try again.`;
   };
   const oldest = () => shown.value?.oldest ?? 1;
@@ -76,13 +74,19 @@ export function consumerPane(
     ),
   );
   onSubmit(form, outcome, () =>
-    act(move(() => findFirst(stream, parsePlace(place.value), signal))),
+    act(move(() => findFirst(stream, parsePastPlace(place.value), signal))),
   );
 
   const bar = element("header", "pane__bar", {}, element("h2", "pane__title", {}, consumer));
   bar.append(button("button button--quiet", "Close", close));
   const body = element("div", "pane__body", {}, factsOf(stream, shown, signal), form);
   return element("div", "inspector", {}, bar, body);
+}
+
+function describeMove(from: number, to: number, oldest: number): string {
+  const skipped = to > from ? `, so it skips ${plural(to - from, "event")}` : "";
+  const lost = to + 1 < oldest ? ` The events before ${count(oldest)} have been trimmed.` : "";
+  return `The consumer will resume at event ${count(to + 1)}. Its offset was ${count(from)}${skipped}.${lost}`;
 }
 
 function factsOf(

@@ -77,7 +77,7 @@ export function confirmButton(label: string, question: string, act: () => void):
 
 /**
  * The second click of a double click, and an Enter key that is held down, would repeat an action or confirm it. Buttons
- * with a sign only step through a list.
+ * that step through a list or toggle something are exempt.
  */
 export function preventRepeatedActions(): void {
   const cancel = (event: Event, selector: string) => {
@@ -85,7 +85,7 @@ export function preventRepeatedActions(): void {
     event.preventDefault();
     event.stopPropagation();
   };
-  const actions = ".button:not(.button--sign)";
+  const actions = ".button:not(.button--sign, .bar__follow, [aria-expanded])";
   const onClick = (event: MouseEvent) => event.detail > 1 && cancel(event, actions);
   const onKey = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || !event.repeat) return;

@@ -37,11 +37,11 @@ export function bytes(value: number): string {
 
 export const time = (unixSeconds: number): string => clock.format(unixSeconds * 1000);
 
-/** The time of today, or the day and the time. It has the year only if the most recent such day is another one. */
+/** The time of today, or the day and the time. It has the year if that day might be taken for a coming one. */
 export function moment(unixSeconds: number): string {
   const isToday = new Date(unixSeconds * 1000).toDateString() === new Date().toDateString();
   if (isToday) return time(unixSeconds);
-  const isRecent = Date.now() / 1000 - unixSeconds < 363 * 86_400;
+  const isRecent = Date.now() / 1000 - unixSeconds < 300 * 86_400;
   const date = isRecent ? dayAndMonth(unixSeconds) : day.format(unixSeconds * 1000);
   return `${date} ${hourAndMinute(unixSeconds)}`;
 }

@@ -25,7 +25,7 @@ export function eventLine(): RowView<TailRow> {
     shown = row;
     const event = row.kind === "event" ? row : undefined;
     line.classList.toggle("event--mark", event === undefined);
-    line.classList.toggle("event--trimmed", event?.isTrimmed === true);
+    line.classList.toggle("event--trimmed", event?.removal !== undefined);
     setText(number, event ? count(event.sequence) : "");
     setText(at, event ? moment(event.createdAt) : "");
     at.title = at.textContent ?? "";
@@ -42,9 +42,8 @@ export function eventLine(): RowView<TailRow> {
 /** What the preview does not tell. */
 function kindOf(row: TailRow): string {
   if (row.kind === "mark") return "";
-  if (row.isTrimmed) return "trimmed";
-  if (row.isTombstone) return "tombstone";
-  return row.form === "bytes" ? (row.contentType ?? "bytes") : "";
+  const type = row.form === "bytes" && (row.contentType ?? "bytes");
+  return [row.removal, row.isTombstone ? "tombstone" : type].filter(Boolean).join(" ");
 }
 
 function previewOf(row: TailRow): string {

@@ -4,6 +4,8 @@ import type { Envelope } from "../gateway/event_text.js";
 import type { Content } from "./content.js";
 import { contentOf } from "./content.js";
 
+export type Removal = "trimmed" | "compacted";
+
 export interface EventRow extends Content {
   readonly kind: "event";
   readonly sequence: number;
@@ -13,8 +15,8 @@ export interface EventRow extends Content {
   readonly contentType?: string;
   /** It says that its key is gone, and has no payload. */
   readonly isTombstone?: boolean;
-  /** The stream has been trimmed since the page received it. */
-  readonly isTrimmed?: boolean;
+  /** What has happened to the event since the page received it. */
+  readonly removal?: Removal;
 }
 
 /** What is said between events: that some are gone, that the log is another one. */

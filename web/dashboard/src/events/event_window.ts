@@ -2,7 +2,7 @@
 // never more than the limits, however long the tail runs. What was let go is read again from the log.
 
 import { count } from "../dom/format.js";
-import type { EventRow, MarkRow, TailRow } from "./event_row.js";
+import type { EventRow, MarkRow, Removal, TailRow } from "./event_row.js";
 
 export interface WindowLimits {
   readonly rows: number;
@@ -103,11 +103,15 @@ export class EventWindow {
     this.#rows.push({ kind: "mark", text, beside: this.last?.sequence ?? 0 });
   }
 
-  /** Marks the events up to that number as trimmed. Returns true if any of them was unmarked. */
-  markTrimmed(through: number): boolean {
-    const isDue = (row: TailRow) => isEvent(row) && row.sequence <= through && !row.isTrimmed;
+  /** Marks the events up to that number. Returns true if that has changed any of them. */
+  markRemoved(through: number, removal: Removal): boolean {
+    const isDue = (row: TailRow) =>
+      isEvent(row) &&
+      row.sequence <= through &&
+      row.removal !== removal &&
+      row.removal !== "trimmed";
     if (!this.#rows.some(isDue)) return false;
-    this.#rows = this.#rows.map((row) => (isDue(row) ? { ...row, isTrimmed: true } : row));
+    this.#rows = this.#rows.map((row) => (isDue(row) ? { ...row, removal } : row));
     return true;
   }
 

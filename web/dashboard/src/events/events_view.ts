@@ -6,12 +6,7 @@ import { atMostEvery, retry } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { describeIncomplete } from "../gateway/incomplete.js";
 import { GatewayError } from "../gateway/rest.js";
-import {
-  noteEvent,
-  onReplaced,
-  trimmedThrough,
-  type WatchedFacts,
-} from "../gateway/stream_info.js";
+import { noteEvent, onReplaced, type WatchedFacts } from "../gateway/stream_info.js";
 import { formatRoute } from "../route.js";
 import { EventList } from "./event_list.js";
 import type { EventRow } from "./event_row.js";
@@ -93,7 +88,7 @@ class EventsView {
     facts.watch((known) => {
       tail.keepUp(this.#head);
       tail.checkLog(known?.info.epoch);
-      if (known) tail.markTrimmed(known.info.epoch, trimmedThrough(known.info));
+      if (known) tail.markRemoved(known.info);
       this.#show();
     }, signal);
     onReplaced(facts, () => this.#opened !== undefined && this.#side.close(), signal);

@@ -1,5 +1,7 @@
 // Where a reader was in a stream. It is kept with the browser's history, so that the way back, and a reload, lead there.
 
+import { replaceAddress } from "../route.js";
+
 export interface KeptPlace {
   /** The event that was in the middle; undefined at the live end. */
   readonly middle?: number | undefined;
@@ -17,7 +19,7 @@ export function placeKeeper(): (place: KeptPlace, address: string) => void {
     const next = JSON.stringify([place, address]);
     // With another address the page is on its way to the next view, whose place this is not.
     if (next === kept || location.hash !== own) return;
-    history.replaceState(place, "", address);
+    replaceAddress(address, place);
     kept = next;
     own = location.hash;
   };

@@ -1,10 +1,10 @@
 // A field for a place in a stream, and the search for the events at that place.
 
 import { element } from "../dom/element.js";
-import { count } from "../dom/format.js";
+import { count, dateAndTime } from "../dom/format.js";
 import { readJson, streamPath } from "../gateway/rest.js";
 import { timeMax } from "../retention/rule.js";
-import type { Place } from "./place.js";
+import { type Place, parsePlace } from "./place.js";
 
 export const placeInput = (hint: string): HTMLInputElement =>
   element("input", "field__input", { placeholder: hint, autocomplete: "off" });
@@ -42,6 +42,14 @@ export async function findFirst(
   if ("number" in place) return place.number;
   const { head } = await findLast(stream, { start: 0, end: place.start }, signal);
   return head + 1;
+}
+
+/** A mistyped date must not trim or skip all events. */
+export function parsePastPlace(text: string): Place {
+  const place = parsePlace(text);
+  if ("start" in place && place.start > Date.now())
+    throw new Error(`That time is in the future: ${dateAndTime(place.start / 1000)}.`);
+  return place;
 }
 
 /** Such a number is a mistake, for example a date without its hyphens. */

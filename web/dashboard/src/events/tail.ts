@@ -6,6 +6,7 @@ import { addLosses } from "../../../client/src/incomplete.js";
 import { count } from "../dom/format.js";
 import { Observable } from "../dom/observable.js";
 import type { Envelope } from "../gateway/event_text.js";
+import { type StreamInfo, trimmedThrough } from "../gateway/stream_info.js";
 import { wordsOf } from "./content.js";
 import { rowOf } from "./event_row.js";
 import { EventWindow } from "./event_window.js";
@@ -123,8 +124,10 @@ export class Tail {
   }
 
   /** The gateway does not report a trim to a reader who already has the events. */
-  markTrimmed(epoch: string, through: number): void {
-    if (epoch === this.#epoch && this.window.markTrimmed(through)) this.#changed();
+  markRemoved(info: StreamInfo): void {
+    if (info.epoch !== this.#epoch) return;
+    if (this.window.markRemoved(trimmedThrough(info), info.compacted ? "compacted" : "trimmed"))
+      this.#changed();
   }
 
   pause(by: "reader" | "scrolling"): void {

@@ -54,7 +54,13 @@ export interface Reply {
 export async function requireType(response: Response, type: string): Promise<void> {
   const isExpected = response.ok && response.headers.get("Content-Type")?.startsWith(type);
   if (!isExpected) throw await problemOf(response);
+  lastReadAt = performance.now();
 }
+
+let lastReadAt = -Infinity;
+
+/** The page polls every two seconds. */
+export const hasRecentRead = (): boolean => performance.now() - lastReadAt < 3000;
 
 export async function readText(
   path: string,

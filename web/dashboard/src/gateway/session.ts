@@ -3,8 +3,17 @@
 
 import { Observable } from "../dom/observable.js";
 import { repeat } from "../dom/schedule.js";
+import { replaceAddress } from "../route.js";
 import { access, currentToken } from "./access.js";
-import { ask, asksForToken, GatewayError, parseJson, type Reply, send } from "./rest.js";
+import {
+  ask,
+  asksForToken,
+  GatewayError,
+  hasRecentRead,
+  parseJson,
+  type Reply,
+  send,
+} from "./rest.js";
 import { isSignedOut, markSignOut, removeToken, storeToken, tokenKey } from "./token_storage.js";
 
 /** It responds even if the store is down. */
@@ -28,8 +37,19 @@ export const needsLogin = new Observable(false);
 
 export const hasUser = (): boolean => user !== undefined;
 
-/** True if the previous user has chosen the current address. */
-export const isAddressInherited = (): boolean => history.state?.isInherited === true;
+let noteIdentified = () => {};
+
+/** Resolves when the gateway has first said who the user is. */
+export const identified = new Promise<void>((resolve) => {
+  noteIdentified = resolve;
+});
+
+/** Each entry of the browser's history records its user, because Back and a reload can lead to a previous user's. */
+export const isAddressInherited = (): boolean => (history.state?.user ?? user) !== user;
+
+export function claimAddress(): void {
+  if (history.state?.user !== user) history.replaceState({ ...history.state, user }, "");
+}
 
 export function watchSession(view: HTMLElement): void {
   if (isSignedOut()) {
@@ -43,7 +63,7 @@ export function watchSession(view: HTMLElement): void {
   };
   // A page in the back/forward cache misses every change, so it stays hidden until its user is known again.
   window.addEventListener("pagehide", ({ persisted }) => {
-    view.inert ||= persisted;
+    view.inert ||= persisted && hasUser();
   });
   window.addEventListener("pageshow", ({ persisted }) => {
     if (persisted && isSignedOut()) leave();
@@ -60,7 +80,10 @@ async function checkUser(): Promise<boolean> {
     if (needsLogin.value) needsLogin.set(false);
     return access.value.token === token && continueAs(current);
   } catch (error) {
-    needsLogin.set(error instanceof GatewayError && error.code === "login-needed");
+    // A proxy that blocks only this path needs no login.
+    needsLogin.set(
+      error instanceof GatewayError && error.code === "login-needed" && !hasRecentRead(),
+    );
     return false;
   }
 }
@@ -71,15 +94,21 @@ async function userOf(status: Reply, token: string | undefined): Promise<string 
     return (await parseJson<{ readonly user?: string }>(status)).user;
   } catch (error) {
     // A token that can only publish is valid, but may not read the status.
-    if (error instanceof GatewayError && error.code === "forbidden") return token ?? "";
+    if (error instanceof GatewayError && error.code === "forbidden") return checksumOf(token);
     throw error;
   }
 }
+
+/** The browser writes its history to disk, so the user must not be the token itself. */
+const checksumOf = (token = ""): string =>
+  `${[...token].reduce((sum, character) => (sum * 31 + character.charCodeAt(0)) | 0, 0)}`;
 
 /** For another user, it restarts the page and returns false. */
 function continueAs(current: string | undefined): boolean {
   user ??= current;
   if (current !== undefined && current !== user) restart();
+  else if (!isAddressInherited()) claimAddress();
+  noteIdentified();
   return !session.aborted;
 }
 
@@ -100,6 +129,7 @@ export async function offerToken(token: string): Promise<boolean> {
 /** Asks for a token to use instead of the cookie. The page then reloads, because its connections have the cookie's rights. */
 export async function signIn(): Promise<void> {
   user = undefined;
+  claimAddress();
   access.set({ isWanted: true });
   await currentToken();
   location.reload();
@@ -122,7 +152,7 @@ function restart(): void {
   tabs?.close();
   tabs = undefined;
   document.body.replaceChildren();
-  history.replaceState({ isInherited: true }, "", location.hash.split("?")[0] || undefined);
+  replaceAddress(location.hash.split("?")[0] || "#/");
   location.reload();
 }
 
@@ -147,7 +177,12 @@ function adoptToken(token: string): void {
     return;
   }
   storeToken(token);
-  if (hasUser())
-    location.reload(); // As in signIn().
-  else access.set({ isWanted: false, token });
+  if (!hasUser()) {
+    access.set({ isWanted: false, token });
+    return;
+  }
+  // As in signIn().
+  user = undefined;
+  claimAddress();
+  location.reload();
 }

@@ -2,7 +2,7 @@
 
 import { button, element } from "../dom/element.js";
 import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
-import { bytes, count, plural } from "../dom/format.js";
+import { bytes, count, dateAndTime, plural } from "../dom/format.js";
 import { saveFile } from "../dom/save_file.js";
 import { parsePlace } from "../events/place.js";
 import { findLast, placeInput, timeParameter } from "../events/place_field.js";
@@ -122,6 +122,10 @@ async function loadEvents(
   const end = await endOf(request, to);
   const range = await readRange(request, startOf(from), end);
   const { first, last, incomplete } = range;
+  if (last === 0 && (from || to))
+    throw new Error(
+      `There is nothing to download from ${describePlace(from, "oldest")} to ${describePlace(to, "newest")}. ${describeIncomplete(incomplete)}`,
+    );
   // A proxy can turn an aborted response into one that ends normally.
   if (!request.key && last > 0 && last < Math.min(end, head)) failAsInterrupted();
   return {
@@ -130,6 +134,13 @@ async function loadEvents(
     contents: `events ${count(first)} to ${count(last)}`,
     isAsExpected: !from && first === oldestAvailable && incomplete?.join() === "trimmed",
   };
+}
+
+/** Shows how the text was read. */
+function describePlace(text: string, whenEmpty: string): string {
+  if (!text) return `the ${whenEmpty} event`;
+  const place = parsePlace(text);
+  return "number" in place ? `event ${count(place.number)}` : dateAndTime(place.start / 1000);
 }
 
 /** The gateway gets the start as it was entered, so that it can report what is missing from there. */

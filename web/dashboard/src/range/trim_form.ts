@@ -3,13 +3,15 @@
 import { button, element } from "../dom/element.js";
 import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { count, dateAndTime, plural } from "../dom/format.js";
-import { parsePlace } from "../events/place.js";
-import { findLast, type LastEvent, placeInput, refuseBeyondHead } from "../events/place_field.js";
-import { type Trimmed, trim } from "../gateway/commands.js";
-import { readStreamInfo, trimmedThrough } from "../gateway/stream_info.js";
-import { describeLosses, keptEventsWarning, warning } from "../retention/losses.js";
-
-const keepLatestLabel = "Keep the newest event of each key";
+import { parsePastPlace, placeInput } from "../events/place_field.js";
+import { trimmedThrough } from "../gateway/stream_info.js";
+import {
+  describeLosses,
+  keepLatestLabel,
+  keptEventsWarning,
+  warning,
+} from "../retention/losses.js";
+import { carryOut, planTrim, type TrimPlan } from "./trim_plan.js";
 
 export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
   const input = placeInput("sequence number or time");
@@ -20,16 +22,12 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
   const effects = element("div", "range__effects", { hidden: true });
   let edits = 0;
 
-  const remove = async (through: number, keepLatest: boolean, epoch: string) => {
+  const remove = async (plan: TrimPlan) => {
     effects.hidden = true;
     try {
-      if ((await readStreamInfo(stream, signal))?.epoch !== epoch)
-        throw new Error(
-          "The stream was deleted or replaced after the preview. Nothing was trimmed.",
-        );
-      const { removed } = await trim(stream, through, { keepLatest });
+      const { removed } = await carryOut(plan, signal);
       const events = removed > 0 ? plural(removed, "event") : "Events";
-      outcome.succeed(`${events} ${keepLatest ? "compacted" : "deleted"}.`);
+      outcome.succeed(`${events} ${plan.keepLatest ? "compacted" : "deleted"}.`);
     } catch (error) {
       outcome.fail(error);
     }
@@ -37,25 +35,17 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
   const preview = async () => {
     outcome.say("");
     effects.hidden = true;
-    const [place, keepLatest, editsBefore] = [parsePlace(input.value), keep.input.checked, edits];
-    const { event, epoch, head } = await findLast(stream, place, signal);
-    refuseBeyondHead(place, head);
-    // Events that compaction has kept may be newer than a time that precedes all others.
-    const through = "number" in place ? place.number : (event?.sequence ?? 0);
-    const found = await trim(stream, through, { keepLatest, isTrial: true });
-    const table = (await readStreamInfo(stream, signal))?.capture?.table;
+    const editsBefore = edits;
+    const plan = await planTrim(stream, parsePastPlace(input.value), keep.input.checked, signal);
     if (edits !== editsBefore) return;
-    if (found.removed === 0 && !found.removesKept) {
+    if (plan.trial.removed === 0 && !plan.trial.removesKept) {
       outcome.say("There are no events to delete in this range.");
       return;
     }
-    const confirm = () => void remove(through, keepLatest, epoch);
-    effects.replaceChildren(
-      summaryOf(found, event, keepLatest),
-      ...warningsOf(found, through, keepLatest ? undefined : table),
-      button("button button--danger", labelOf(found, keepLatest), confirm),
-    );
+    const confirm = button("button button--danger", labelOf(plan), () => void remove(plan));
+    effects.replaceChildren(summaryOf(plan), ...warningsOf(plan), confirm);
     effects.hidden = false;
+    effects.scrollIntoView({ block: "nearest" });
   };
 
   const form = element(
@@ -82,13 +72,16 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
   return form;
 }
 
-function summaryOf(found: Trimmed, last: LastEvent["event"], keepLatest: boolean): HTMLElement {
-  const { head, subscriptions = 0 } = found;
-  const left = head - trimmedThrough(found);
+function summaryOf({ info, through, keepLatest, last, trial }: TrimPlan): HTMLElement {
+  const { head, subscriptions = 0 } = trial;
+  const left = head - trimmedThrough(trial);
+  const isAmongKept = through < trimmedThrough(info);
   const lines = [
     last &&
-      `The last event to go is ${count(last.sequence)}, stored on ${dateAndTime(last.createdAt)}.`,
-    left > 0 ? `${plural(left, "event")} will remain.` : "No events will remain.",
+      `The last event to ${keepLatest ? "compact" : "go"} is ${count(last.sequence)}, stored on ${dateAndTime(last.createdAt)}.`,
+    isAmongKept
+      ? `The events after ${count(through)} will remain.`
+      : `${left > 0 ? plural(left, "event") : "No events"} will remain.`,
     keepLatest && "Live tables will still get the newest event of each key.",
     subscriptions > 0 && `The stream has ${plural(subscriptions, "subscriber")} on this gateway.`,
   ];
@@ -100,17 +93,16 @@ function summaryOf(found: Trimmed, last: LastEvent["event"], keepLatest: boolean
   );
 }
 
-/** `table` is the captured table whose rows the trim would remove from the stream. */
-function warningsOf(found: Trimmed, through: number, table: string | undefined): HTMLElement[] {
-  const rows = `This stream follows the table ${table}. The trim removes rows from the stream, and its readers will lack them. To prevent that, select “${keepLatestLabel}”.`;
+function warningsOf({ info: { capture }, through, keepLatest, trial }: TrimPlan): HTMLElement[] {
+  const rows = `This stream follows the table ${capture?.table}. The trim removes rows from the stream, and its readers will lack them. To prevent that, select “${keepLatestLabel}”.`;
   return [
-    ...(found.removesKept ? [keptEventsWarning()] : []),
-    ...(table ? [warning(rows)] : []),
-    ...describeLosses(found.consumers ?? [], through - found.removed, found.removed),
+    ...(trial.removesKept ? [keptEventsWarning()] : []),
+    ...(capture && !keepLatest ? [warning(rows)] : []),
+    ...describeLosses(trial.consumers ?? [], through - trial.removed, trial.removed),
   ];
 }
 
-function labelOf({ removed }: Trimmed, keepLatest: boolean): string {
+function labelOf({ trial: { removed }, keepLatest }: TrimPlan): string {
   const events = removed > 0 ? plural(removed, "event") : "kept events";
   return `${keepLatest ? "Compact" : "Delete"} ${events} permanently`;
 }

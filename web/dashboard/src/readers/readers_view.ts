@@ -7,7 +7,7 @@ import { atMostEvery, repeat } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { VirtualGrid } from "../dom/virtual_grid.js";
 import { complaintOf } from "../gateway/rest.js";
-import { formatRoute, type Route } from "../route.js";
+import { formatRoute, type Route, replaceAddress } from "../route.js";
 import { nameOf, readerLine } from "./reader_line.js";
 import {
   inOrder,
@@ -66,8 +66,7 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
     none.hidden = list.readers.length > 0 || side.isOpen;
     grid.element.hidden = !none.hidden;
   };
-  const updateAddress = () =>
-    history.replaceState(null, "", formatRoute({ ...route, order, search: field.value }));
+  const updateAddress = () => replaceAddress(formatRoute({ ...route, order, search: field.value }));
   const sortBy = (wanted: ReaderOrder) => () => {
     order = wanted;
     updateAddress();

@@ -3,12 +3,13 @@
 import { element } from "../dom/element.js";
 import { confirmButton, Outcome } from "../dom/form_parts.js";
 import { closeStream } from "../gateway/commands.js";
-import type { WatchedFacts } from "../gateway/stream_info.js";
+import { readStreamInfo, type WatchedFacts } from "../gateway/stream_info.js";
 
 export function closeForm(stream: string, facts: WatchedFacts, signal: AbortSignal): HTMLElement {
   const outcome = new Outcome();
   const close = confirmButton("Close stream", "Confirm closing", async () => {
     try {
+      if (!(await readStreamInfo(stream, signal))) throw new Error("The stream was deleted.");
       await closeStream(stream);
       showState(true);
     } catch (error) {

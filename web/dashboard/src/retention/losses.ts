@@ -7,6 +7,8 @@ import { removalCommand } from "./holds.js";
 
 const consumersShown = 10;
 
+export const keepLatestLabel = "Keep the newest event of each key";
+
 export const warning = (text: string): HTMLElement => element("p", "range__warning", {}, text);
 
 export const keptEventsWarning = (): HTMLElement =>
@@ -53,7 +55,7 @@ export function describeRuleEffects(
   return [
     ...effects,
     warning(
-      `Consumers hold back the deletion of ${subject}. Delete those that are no longer used.`,
+      `Consumers hold back the deletion of ${subject}. Delete the consumers that are no longer used.`,
     ),
     consumerList(consumers, (each) =>
       element("code", "range__command", {}, removalCommand(stream, each)),

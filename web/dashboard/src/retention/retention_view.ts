@@ -6,7 +6,7 @@ import { plural } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
 import { repeat } from "../dom/schedule.js";
 import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
-import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
+import { onReplaced, refreshPause, type StreamFacts } from "../gateway/stream_info.js";
 import { closeForm } from "./close_form.js";
 import { deleteForm } from "./delete_form.js";
 import { currentHolds } from "./holds.js";
@@ -61,7 +61,7 @@ export function showRetention(
     }
   };
   const form = ruleForm(stream, isCaptured, look);
-  const deletion = deleteForm(stream, () => {
+  const deletion = deleteForm(stream, facts, signal, () => {
     facts.set(undefined);
     return look();
   });
@@ -73,6 +73,7 @@ export function showRetention(
   const endings = element("div", "range__rule", {}, closeForm(stream, facts, signal), deletion);
   outlet.append(element("div", "range", {}, current, form.element, endings));
   facts.watch(() => answer && show(answer), signal);
+  onReplaced(facts, form.discardPreview, signal);
   void repeat(look, refreshPause, signal);
 }
 

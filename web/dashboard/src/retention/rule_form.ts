@@ -5,7 +5,7 @@ import { button, element } from "../dom/element.js";
 import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { previewRuleRemoval, type RulePreview, removeRule, setRule } from "../gateway/commands.js";
 import { readStreamInfo, trimmedThrough } from "../gateway/stream_info.js";
-import { describeRuleEffects, warning } from "./losses.js";
+import { describeRuleEffects, keepLatestLabel, warning } from "./losses.js";
 import {
   defaultTombstoneAge,
   pieces,
@@ -30,12 +30,11 @@ const amounts = [
   { name: "closeAfter", label: "Close stream if idle for", units: times, example: "30 s or 5 min" },
 ] as const;
 
-const keepLatestLabel = "Keep the newest event of each key";
-
 export interface RuleForm {
   readonly element: HTMLElement;
   /** The rule that holds now. What somebody has typed stays. */
   readonly show: (rule: Retention, isOwn: boolean) => void;
+  readonly discardPreview: () => void;
 }
 
 export function ruleForm(
@@ -64,6 +63,7 @@ export function ruleForm(
   const offer = (parts: readonly HTMLElement[], label: string, confirm: () => void) => {
     effects.replaceChildren(...parts, button("button button--danger", label, confirm));
     effects.hidden = false;
+    effects.scrollIntoView({ block: "nearest" });
   };
   const look = async () => {
     outcome.say("");
@@ -103,9 +103,12 @@ export function ruleForm(
     element("div", "actions", {}, check, remove, outcome.element),
     effects,
   );
+  const discardPreview = () => {
+    effects.hidden = true;
+  };
   form.addEventListener("input", () => {
     isTyped = true;
-    effects.hidden = true; // It was about other limits.
+    discardPreview();
   });
   onSubmit(form, outcome, look);
   const show = (rule: Retention, isOwn: boolean) => {
@@ -114,7 +117,7 @@ export function ruleForm(
     if (!isTyped) fields.write(isOwn ? rule : { ...rule, guardConsumers: true });
   };
   show({}, false);
-  return { element: form, show };
+  return { element: form, show, discardPreview };
 }
 
 export function describeRule(

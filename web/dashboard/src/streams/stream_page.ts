@@ -17,6 +17,7 @@ import {
   linkToEvents,
   linkToStream,
   type Route,
+  replaceAddress,
 } from "../route.js";
 import { RowsView } from "../rows/rows_view.js";
 import { showSchema } from "../schema/schema_view.js";
@@ -57,7 +58,7 @@ export function showStream(
     if (!facts.value?.info.capture) show(route);
     else if (formatRoute(route) !== linkToStream(stream)) show({ ...route, isExplicit: true });
     else {
-      history.replaceState(null, "", formatRoute({ view: "rows", stream }));
+      replaceAddress(formatRoute({ view: "rows", stream }));
       show({ view: "rows", stream });
     }
     ready();
@@ -101,7 +102,7 @@ function showView(
   if (view === "rows") outlet.append(...new RowsView(route, app.client, facts, signal).elements);
   else if (view === "chart") {
     const chart = new ChartView(route, app.client);
-    chart.reloadAfterLosses(facts, signal);
+    chart.watchLosses(facts, signal);
     outlet.append(chart.element);
   } else if (view === "events") showEvents(outlet, route, app, facts, signal);
   else if (view === "consumers") showConsumers(outlet, stream, facts, signal);

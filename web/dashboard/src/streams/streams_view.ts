@@ -8,7 +8,7 @@ import { VirtualGrid } from "../dom/virtual_grid.js";
 import { noStreams } from "../events/first_steps.js";
 import { publishButton } from "../events/publish_form.js";
 import { complaintOf } from "../gateway/rest.js";
-import { formatRoute, isPattern, linkToStream, type Route } from "../route.js";
+import { formatRoute, isPattern, linkToStream, type Route, replaceAddress } from "../route.js";
 import { Catalogue, type CatalogueEntry } from "./catalogue.js";
 import { listed, type Order } from "./order.js";
 import { streamLine } from "./stream_line.js";
@@ -113,7 +113,7 @@ class StreamsView {
 
   #change(route: StreamsRoute): void {
     this.#route = route;
-    history.replaceState(null, "", formatRoute(route));
+    replaceAddress(formatRoute(route));
     this.#show();
   }
 
