@@ -40,11 +40,12 @@ std::string start_advice(const invocation& call) {
     for (const char* const option : {"after", "last"})
         if (const std::string text = call.text(option); !text.empty() && !api::parse_offset(text))
             return whole_number_advice(option, text);
-    for (const std::string option : {"since", "until"})
+    for (const char* const option : {"since", "until"})
         if (const std::string time = call.text(option); !time.empty() && !parse_moment(time, 0))
-            return "--" + option +
-                   " must be a time such as 2026-01-31T08:00:00Z or a duration such as 15m, not '" +
-                   time + "'";
+            return std::string("--")
+                .append(option)
+                .append(" must be a time such as 2026-01-31T08:00:00Z or a duration such as 15m")
+                .append(", not '" + time + "'");
     if (call.has("match") && api::parse_offset(call.text("last")) > pattern_last_max)
         return "with --match, --last can be at most " + std::to_string(pattern_last_max);
     if (call.text("limit") == "0") return "--limit must be at least 1";
