@@ -13,6 +13,7 @@ import { sharedGateway, startGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
 import { deleteStream } from "../support/retention.mjs";
 import { until } from "../support/wait.mjs";
+import { assertAccessible } from "./support/accessibility.mjs";
 
 describe("an open view", () => {
   const gateway = sharedGateway();
@@ -43,12 +44,17 @@ describe("an open view", () => {
     test(`${name} ${name === "Rows" ? "drops" : "marks"} what is trimmed`, async (t) => {
       const stream = `trimmed-${name}`;
       for (const key of ["old-key", "new-key", "new-last"]) await publishRow(stream, key);
-      const page = await open(t, linkTo(gateway, stream, address));
+      const page = await open(t, linkTo(gateway, stream, address), { bypassCSP: true });
       await keyIn(page, "old-key").first().waitFor();
       await says(page.locator(".stream__facts"), "1 – 3");
 
       await call(gateway, "DELETE", at(stream, "/events?through=1"));
 
+      await page
+        .getByText(/^trimmed$|was trimmed|were trimmed/)
+        .locator("visible=true")
+        .waitFor();
+      await assertAccessible(page, `${name} after a trim`);
       if (name === "Events") {
         await page.getByRole("row", { name: /old-key trimmed/ }).waitFor();
         assert.equal(await page.getByRole("row", { name: /trimmed/ }).count(), 1);

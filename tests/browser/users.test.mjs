@@ -14,6 +14,7 @@ import { linkTo, press, says } from "../support/dashboard.mjs";
 import { startGateway } from "../support/gateway.mjs";
 import { call, fill, publish, streamInfo } from "../support/http.mjs";
 import { saveOffset } from "../support/retention.mjs";
+import { assertAccessible } from "./support/accessibility.mjs";
 
 const secret = "a-secret-of-more-than-thirty-two-bytes";
 const grantOf = (user) => ({ subscribe: [`${user}.*`, "shared"], publish: [`${user}.*`, "shared"], admin: true });
@@ -219,11 +220,12 @@ describe("the dashboard's user", () => {
 
   test("can sign out at the token form", async (t) => {
     const gateway = await startWithUsers(t);
-    const page = await open(t, linkTo(gateway, "shared", "?find=private"));
+    const page = await open(t, linkTo(gateway, "shared", "?find=private"), { bypassCSP: true });
     await signIn(page, sign("ann"));
     await says(page, "No payload contains");
     await revokeAnn(gateway);
     await formOf(page).waitFor();
+    await assertAccessible(page, "the token form");
 
     await Promise.all([page.waitForEvent("load"), press(page, "Sign out")]);
 
@@ -240,7 +242,7 @@ describe("the dashboard's user", () => {
     test(`is told to log in again while a proxy responds with ${name}`, async (t) => {
       const gateway = await startGateway(t);
       await fill(gateway, "orders", 3);
-      const page = await open(t, linkTo(gateway, "orders", "/range"));
+      const page = await open(t, linkTo(gateway, "orders", "/range"), { bypassCSP: true, colorScheme: "dark" });
       await says(page, "Connected");
 
       await page.route("**", (route) => route.fulfill(response));
@@ -248,6 +250,7 @@ describe("the dashboard's user", () => {
       await says(page, "Login needed");
       await press(page, /^Download$/);
       await says(page.locator(".outcome"), "reload the page to log in again");
+      await assertAccessible(page, "a page that needs a login");
       await page.unroute("**");
       await says(page, "Connected");
     });
