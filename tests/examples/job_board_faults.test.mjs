@@ -127,6 +127,9 @@ test("logs are complete, and only dead jobs fail, across a restart, a crash, an 
   await startAgain();
   await stores("job.burst", burstLines * steps);
 
+  // If the confirmation of that burst were held too, the next burst would wait for curl's timeout, and so would all states.
+  await until(() => network.open === 0, "the end of the earlier requests");
+
   // The gateway stores lines and states, but its confirmations are lost.
   const holdResponses = () => network.hold();
   network.server.on("connection", holdResponses);
