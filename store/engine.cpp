@@ -61,6 +61,18 @@ engine::find_moments(std::string, std::vector<std::int64_t>, deadline_t) {
     throw error(errc::unavailable, "this engine cannot find events by time");
 }
 
+boost::asio::awaitable<std::vector<found_moments>> engine::find_moment_in_each(
+    std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
+) {
+    const std::vector<std::int64_t> moments(1, moment);
+    std::vector<found_moments> found;
+    for (std::string& stream : streams) {
+        found_moments one = co_await find_moments(std::move(stream), moments, deadline);
+        found.push_back(std::move(one));
+    }
+    co_return found;
+}
+
 boost::asio::awaitable<latest_offsets> engine::find_latest(latest_request, deadline_t) {
     throw error(errc::unavailable, "this engine cannot find the newest event of each key");
 }

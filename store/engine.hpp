@@ -466,6 +466,11 @@ public:
     virtual boost::asio::awaitable<found_moments>
     find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline);
 
+    /// As find_moments() for one moment in each stream, in their order, at less cost than one call
+    /// each. The bounds of a stream that does not exist may omit its deletion.
+    virtual boost::asio::awaitable<std::vector<found_moments>>
+    find_moment_in_each(std::vector<std::string> streams, std::int64_t moment, deadline_t deadline);
+
     /// In byte order of names; `after` exclusive, at most `limit`.
     virtual boost::asio::awaitable<std::vector<stream_info>>
     streams(std::string prefix, std::string after, std::size_t limit, deadline_t deadline) = 0;

@@ -8,6 +8,8 @@
 #include "store/retention_store.hpp"
 #include "store/write_cache.hpp"
 
+#include <algorithm>
+
 namespace streamld::store {
 
 namespace {
@@ -53,6 +55,13 @@ public:
     ) override {
         require_stream_name(stream);
         return inner_->find_moments(std::move(stream), std::move(moments), deadline);
+    }
+
+    awaitable<std::vector<found_moments>> find_moment_in_each(
+        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
+    ) override {
+        std::ranges::for_each(streams, require_stream_name);
+        return inner_->find_moment_in_each(std::move(streams), moment, deadline);
     }
 
     awaitable<std::vector<stream_info>> streams(

@@ -124,6 +124,14 @@ public:
         );
     }
 
+    awaitable<std::vector<found_moments>> find_moment_in_each(
+        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
+    ) override {
+        return lane_.run_read<&postgres::find_moments_in_each>(
+            deadline, std::move(streams), std::vector<std::int64_t>(1, moment)
+        );
+    }
+
     awaitable<std::vector<stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, deadline_t deadline
     ) override {

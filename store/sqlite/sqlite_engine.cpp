@@ -98,6 +98,12 @@ public:
         return run_read<&reader::find_moments>(deadline, std::move(stream), std::move(moments));
     }
 
+    awaitable<std::vector<found_moments>> find_moment_in_each(
+        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
+    ) override {
+        return run_read<&reader::find_moment_in_each>(deadline, std::move(streams), moment);
+    }
+
     awaitable<std::vector<stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, deadline_t deadline
     ) override {

@@ -131,4 +131,23 @@ CONTRACT_CASE(stream_that_does_not_exist_has_no_moments) {
     BOOST_TEST(ask({1}).offsets == (offsets{1}), per_element());
 }
 
+BOOST_DATA_TEST_CASE(moment_is_found_in_each_of_several_streams, engines(), engine) {
+    dated_stream stream(engine, {1000, 2000, 3000});
+    stream.store.publish_many("b", 2);
+    stream.store.trim("b", 1);
+    const auto ask = [&](std::vector<std::string> names) {
+        auto& log = stream.store.engine();
+        return stream.store.loop.await(log.find_moment_in_each(std::move(names), 2500, in_time()));
+    };
+
+    const auto found = ask({"b", "missing", "a"});
+
+    BOOST_TEST_REQUIRE(found.size() == 3U);
+    BOOST_TEST(found[0].offsets == (offsets{2}), per_element());
+    BOOST_TEST(found[0].bounds.horizon == 1);
+    BOOST_TEST(!found[1].bounds.exists);
+    BOOST_TEST(found[2].offsets == (offsets{3}), per_element());
+    BOOST_TEST(ask({}).empty());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

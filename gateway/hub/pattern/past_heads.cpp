@@ -7,17 +7,12 @@
 
 namespace streamld {
 
-namespace {
-
-/// Never ends within a UTF-8 character, because Postgres rejects such text.
 std::string_view common_prefix(std::string_view first, std::string_view last) {
     first = {first.begin(), std::ranges::mismatch(first, last).in1};
     while (!store::is_utf8(first))
         first.remove_suffix(1);
     return first;
 }
-
-} // namespace
 
 boost::asio::awaitable<store::verdict> rewind_heads(
     store::engine& log,

@@ -6,8 +6,12 @@
 
 #include <optional>
 #include <span>
+#include <string_view>
 
 namespace streamld {
+
+/// Never ends within a UTF-8 character, because Postgres rejects such text.
+[[nodiscard]] std::string_view common_prefix(std::string_view first, std::string_view last);
 
 /// Lowers the head of each stream to its value at the entry of `at`. The streams must be sorted by
 /// name, and must have been read after that entry was committed. If the following events have been

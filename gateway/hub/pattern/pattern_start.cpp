@@ -1,11 +1,11 @@
 #include "hub/pattern/pattern_start.hpp"
 
 #include "base/covered_names.hpp"
-#include "hub/pattern/past_heads.hpp"
+#include "hub/pattern/entry_search.hpp"
 
 #include <algorithm>
 #include <deque>
-#include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -52,72 +52,59 @@ boost::asio::awaitable<last_events> find_last(
     co_return found;
 }
 
-/// Returns the last entry, up to that of `at`, that precedes the event at the head of `stream`.
-boost::asio::awaitable<std::int64_t> entry_before(
-    store::engine& log,
-    const hub_limits& limits,
-    journal_position at,
-    const store::stream_info& stream,
-    search_timer timer
-) {
-    // The binary search tries the upper end first, because that is the result for most streams.
-    std::int64_t low = 0;
-    for (std::int64_t high = at.place.entry; low < high; at.place.entry = (low + high + 1) / 2) {
-        std::vector<store::stream_info> past(1, stream);
-        co_await rewind_heads(log, limits, at, past, timer);
-        if (past.front().bounds.head < stream.bounds.head)
-            low = at.place.entry;
-        else
-            high = at.place.entry - 1;
-    }
-    co_return low;
-}
-
 struct moment_search {
     store::engine& log;
     const hub_limits& limits;
     const loss_lookup& losses;
+    slice_request wanted; // `from` moves back.
     std::int64_t moment = 0;
     search_timer timer{limits};
     read_notice notice = {};
+    bool has_searched = false;
 
     boost::asio::awaitable<void> add_losses(const store::position& first) {
         const store::start_point start{store::start_kind::moment, moment};
         const std::string any_key;
         const bool is_cut = co_await losses.reaches_horizon(first, start, any_key);
         if (!is_cut) co_return;
+        timer.check();
         const auto lost = co_await losses.lost_events(first.info.stream, first.info.bounds);
         notice.add(lost);
     }
 
     /// Moves `wanted.from` back until it precedes these streams' events since the moment.
-    boost::asio::awaitable<void>
-    rewind(slice_request& wanted, std::vector<store::stream_info> streams) {
-        const std::vector<std::int64_t> moments(1, moment);
-        journal_position& start = wanted.from;
-        bool has_searched = false;
-        std::multimap<std::size_t, store::stream_info> deferred;
-        for (store::stream_info& info : streams) {
-            if (start.place.entry == 0) break;
-            if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
-            timer.check();
-            const auto found =
-                co_await log.find_moments(info.stream, moments, read_deadline(limits));
-            if (!found.bounds.exists) continue;
-            info.bounds = found.bounds;
-            const store::position first{info, found.offsets.front() - 1};
+    boost::asio::awaitable<void> rewind(std::vector<store::stream_info> streams) {
+        std::erase_if(streams, [this](const store::stream_info& info) {
+            return info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream);
+        });
+        // The search for one stream is cheap. It often reaches entry 0, and otherwise ends near the
+        // result for all of them.
+        const std::span all(streams);
+        const std::size_t alone = has_searched ? 0 : std::min<std::size_t>(all.size(), 1);
+        co_await rewind_together(all.first(alone));
+        co_await rewind_together(all.subspan(alone));
+    }
+
+    boost::asio::awaitable<void> rewind_together(std::span<const store::stream_info> streams) {
+        if (streams.empty() || wanted.from.place.entry == 0) co_return;
+        timer.check();
+        std::vector<std::string> names(streams.size());
+        std::ranges::transform(streams, names.begin(), &store::stream_info::stream);
+        const auto found =
+            co_await log.find_moment_in_each(std::move(names), moment, read_deadline(limits));
+        std::vector<sought_event> events;
+        for (std::size_t i = 0; i < streams.size(); ++i) {
+            if (!found[i].bounds.exists) continue;
+            store::position first{streams[i], found[i].offsets.front() - 1};
+            const store::stream_bounds& bounds = first.info.bounds = found[i].bounds;
             if (notice.empty()) co_await add_losses(first);
-            info.bounds.head = found.offsets.front();
-            // The first stream often reaches back to entry 0, which ends the search.
-            if (std::exchange(has_searched, true))
-                deferred.emplace(std::hash<std::string>()(info.stream), info);
-            else
-                start.place.entry = co_await entry_before(log, limits, start, info, timer);
+            if (first.after < bounds.head)
+                events.push_back({streams[i].stream, first.after + 1, bounds.horizon});
         }
-        // Each stream that begins before all previous ones needs a binary search. In the order of
-        // names, that can be every stream, and in a random order only about log(n) of them.
-        for (const auto& each : deferred)
-            start.place.entry = co_await entry_before(log, limits, start, each.second, timer);
+        if (events.empty()) co_return;
+        const bool is_near = std::exchange(has_searched, true);
+        wanted.from.place.entry =
+            co_await entry_before(log, limits, wanted.from, std::move(events), is_near, timer);
     }
 };
 
@@ -170,25 +157,27 @@ boost::asio::awaitable<located_start> locate_last(
 boost::asio::awaitable<located_start>
 locate_since(store::engine& log, const hub& owner, slice_request wanted, std::int64_t moment) {
     const hub_limits& limits = owner.limits();
-    moment_search search{log, limits, owner.losses, moment};
+    moment_search search{log, limits, owner.losses, wanted, moment};
+    const journal_place& start = search.wanted.from.place;
     std::vector<std::string> names;
     for (const name_range& range : covered_names(wanted.granted, wanted.prefix, "")) {
         if (!range.is_prefix) names.push_back(range.text);
-        for (std::string after; range.is_prefix && wanted.from.place.entry > 0;) {
+        std::size_t limit = limits.page_events_max;
+        for (std::string after; range.is_prefix && start.entry > 0;) {
             search.timer.check();
-            auto streams = co_await log.streams(
-                range.text, after, limits.page_events_max, read_deadline(limits)
-            );
-            if (streams.empty()) break;
-            after = streams.back().stream;
-            co_await search.rewind(wanted, std::move(streams));
+            auto streams = co_await log.streams(range.text, after, limit, read_deadline(limits));
+            const bool is_last = streams.size() < limit;
+            if (!is_last) after = streams.back().stream;
+            co_await search.rewind(std::move(streams));
+            if (is_last) break;
+            limit = sought_pages_max * limits.page_events_max;
         }
     }
     if (!names.empty()) {
         auto streams = co_await log.named_streams(std::move(names), read_deadline(limits));
-        co_await search.rewind(wanted, std::move(streams));
+        co_await search.rewind(std::move(streams));
     }
-    co_return located_start{wanted.from.place, search.notice};
+    co_return located_start{start, search.notice};
 }
 
 } // namespace streamld

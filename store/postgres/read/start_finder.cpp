@@ -1,6 +1,7 @@
 #include "store/postgres/read/start_finder.hpp"
 
 #include "store/postgres/consumer_table.hpp"
+#include "store/postgres/libpq/index_plans.hpp"
 #include "store/postgres/sql_files.hpp"
 #include "store/postgres/stream_table.hpp"
 
@@ -80,15 +81,29 @@ awaitable<position> locate_start(
 awaitable<found_moments> find_moments(
     connection& db, std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
 ) {
-    query search(query_file("read/find_moments"), stream, moments);
-    const result rows = co_await ask(db, std::move(search), deadline);
-    found_moments found;
-    bounds_row stream_found;
-    for (const auto& [bounds, offset] : rows.all<bounds_row, offset_t>()) {
-        stream_found = bounds;
-        if (!moments.empty()) found.offsets.push_back(offset);
+    std::vector<std::string> streams(1, stream);
+    auto each = co_await find_moments_in_each(db, std::move(streams), std::move(moments), deadline);
+    found_moments& found = each.front();
+    const bounds_row missing;
+    if (!found.bounds.exists)
+        found.bounds = co_await bounds_or_deletion(db, missing, stream, deadline);
+    co_return std::move(found);
+}
+
+awaitable<std::vector<found_moments>> find_moments_in_each(
+    connection& db,
+    std::vector<std::string> streams,
+    std::vector<std::int64_t> moments,
+    deadline_t deadline
+) {
+    query search(query_file("read/find_moments"), streams, moments);
+    const result rows = co_await ask_with_index_plans(db, std::move(search), deadline);
+    std::vector<found_moments> found(streams.size());
+    for (const auto& [place, bounds, offset] : rows.all<std::int64_t, bounds_row, offset_t>()) {
+        found_moments& stream = found.at(static_cast<std::size_t>(place - 1));
+        if (stream.offsets.empty()) stream.bounds = bounds.to_bounds();
+        if (!moments.empty()) stream.offsets.push_back(offset);
     }
-    found.bounds = co_await bounds_or_deletion(db, stream_found, stream, deadline);
     co_return found;
 }
 

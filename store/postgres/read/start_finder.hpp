@@ -14,4 +14,12 @@ boost::asio::awaitable<found_moments> find_moments(
     connection& db, std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
 );
 
+/// The bounds of a stream that does not exist omit its deletion.
+boost::asio::awaitable<std::vector<found_moments>> find_moments_in_each(
+    connection& db,
+    std::vector<std::string> streams,
+    std::vector<std::int64_t> moments,
+    deadline_t deadline
+);
+
 } // namespace streamld::store::postgres

@@ -123,6 +123,15 @@ reader::find_moments(const std::string& stream, const std::vector<std::int64_t>&
     return result;
 }
 
+std::vector<found_moments>
+reader::find_moment_in_each(const std::vector<std::string>& streams, std::int64_t moment) {
+    std::vector<found_moments> found;
+    found.reserve(streams.size());
+    for (const std::string& stream : streams)
+        found.push_back(find_moments(stream, {moment}));
+    return found;
+}
+
 position
 reader::locate(const std::string& stream, const start_point& start, const std::string& key) {
     const stream_row row = find(stream);
