@@ -149,7 +149,7 @@ std::size_t journal_scan::reserve_events() {
         bytes_per_entry + 2 * (bytes_per_event + overhead_bytes_ + wanted_.event_bytes);
     const std::size_t room = (allowance_.free_bytes() + share_.bytes()) * 3 / 4;
     const std::size_t events =
-        std::max(std::min(room / each, entries_max_), events_per_page(limits, wanted_));
+        std::max(std::min(room / each, entries_max_), events_per_page(limits, wanted_.event_bytes));
     share_.set(events * each);
     return events;
 }

@@ -39,9 +39,13 @@ std::size_t journal_slice::mean_event_bytes() const noexcept {
     return events == 0 ? 0 : bytes / events;
 }
 
+std::size_t events_per_page(const hub_limits& limits, std::size_t event_bytes) noexcept {
+    if (event_bytes == 0) return limits.page_events_max;
+    return std::min(limits.page_events_max, limits.page_bytes_max * 7 / 8 / event_bytes + 1);
+}
+
 std::size_t events_per_page(const hub_limits& limits, const slice_request& wanted) noexcept {
-    if (wanted.event_bytes == 0 || !wanted.key.empty()) return limits.page_events_max;
-    return std::min(limits.page_events_max, limits.page_bytes_max * 7 / 8 / wanted.event_bytes + 1);
+    return events_per_page(limits, wanted.key.empty() ? wanted.event_bytes : 0);
 }
 
 store::verdict

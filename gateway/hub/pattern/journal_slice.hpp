@@ -81,6 +81,10 @@ struct slice_request {
 
 /// As many as will probably fit its bytes. If they do not, read_pieces() may have to read twice.
 [[nodiscard]] std::size_t
+events_per_page(const hub_limits& limits, std::size_t event_bytes) noexcept;
+
+/// The same for the journal entries of a slice. With a key, most of them may have no match.
+[[nodiscard]] std::size_t
 events_per_page(const hub_limits& limits, const slice_request& wanted) noexcept;
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.

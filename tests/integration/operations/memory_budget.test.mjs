@@ -12,6 +12,7 @@ import { assertDense, assertProblem, at, call, publish, publishBatch, streamInfo
 import { metric } from "../../support/metrics.mjs";
 import { usesPostgres } from "../../support/postgres.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
+import { publishMany } from "../../support/publish_many.mjs";
 import { RawConnection } from "../../support/raw.mjs";
 import { lockStream } from "../../support/stream_lock.mjs";
 import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
@@ -257,6 +258,18 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     assert.ok((await view()) >= 3 * total);
     assert.ok((await view()) < total / 2);
     assert.ok((await metric(gateway, "streamld_bucket_cache_bytes")) > 2 * mebibyte);
+  });
+
+  it("a pattern's chart of one key stays within the limit if the events are large", async (t) => {
+    const gateway = await startInContainer(t);
+    const picture = "x".repeat(300_000);
+    for (let round = 0; round < 35; round += 1)
+      await publishMany(gateway, times(20, (i) => ({ streamId: `camera.${i}`, key: "picture", payload: { people: i, picture } })));
+
+    const { series } = (await call(gateway, "GET", "/events/buckets?match=camera.*&key=picture&field=/people")).json;
+
+    assert.equal(series[0].buckets.reduce((sum, { count }) => sum + count, 0), 700);
+    await assertPeak(t, gateway, limit / 2);
   });
 
   it("the default cache shrinks, but one that is set does not", async (t) => {
