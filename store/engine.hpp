@@ -209,6 +209,9 @@ struct latest_request {
     // with the result's `resume_key`. Several steps can return the same offset.
     std::size_t step_keys_max = 0;
     std::string resume_key = {};
+    // Only the keys that begin with this text are needed. An engine may still return the events of
+    // others. It must be UTF-8, and excludes `includes_keyless`.
+    std::string key_prefix = {};
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.

@@ -157,6 +157,7 @@ public:
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
         require_stream_name(request.stream);
         require_offset(request.after);
+        if (!request.key_prefix.empty()) require_key(request.key_prefix);
         return inner_->find_latest(std::move(request), deadline);
     }
 

@@ -49,6 +49,30 @@ CONTRACT_CASE(a_search_for_some_keys_gives_their_part_of_the_whole_result) {
     BOOST_TEST(latest(store, {.stream = "a", .keys = keys}) == numbers{4});
 }
 
+CONTRACT_CASE(a_search_for_a_prefix_gives_only_its_keys) {
+    const std::vector<std::string> prefixes{"a", "b", "b\U0010FFFF", "c"};
+    auto batch = one_event("a", "1");
+    for (std::size_t offset = 2; offset <= 2000; ++offset)
+        batch.events.emplace_back("1", prefixes[offset % 4] + std::to_string(offset / 4 % 3));
+    store.append(batch);
+    store.publish_key("a", "b", "1");
+    store.publish_key("a", "d", "1");
+    const numbers expected{1989, 1990, 1993, 1994, 1997, 1998, 2001};
+
+    for (const offset_t after : {0, 1900})
+        BOOST_TEST(latest(store, {.stream = "a", .after = after, .key_prefix = "b"}) == expected);
+    BOOST_TEST(latest(store, {.stream = "a", .key_prefix = "bb"}).empty());
+
+    std::set<offset_t> in_steps;
+    streamld::store::latest_request step{.stream = "a", .step_keys_max = 2, .key_prefix = "b"};
+    for (bool has_more = true; has_more; has_more = !step.resume_key.empty()) {
+        const auto found = store.loop.await(store.engine().find_latest(step, in_time()));
+        in_steps.insert(found.offsets.begin(), found.offsets.end());
+        step.resume_key = found.resume_key;
+    }
+    BOOST_TEST(numbers(in_steps.begin(), in_steps.end()) == expected);
+}
+
 CONTRACT_CASE(long_and_short_ranges_agree_with_a_count_by_hand) {
     const auto key_of = [](offset_t offset) {
         return "\u00e9" + std::to_string(offset * offset % (offset < 900 ? 311 : 97));

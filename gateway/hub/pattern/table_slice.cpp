@@ -50,9 +50,7 @@ boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
 class table_pages {
 public:
     table_pages(hub& owner, const slice_request& wanted)
-        : hub_(owner), limits_(owner.limits()), from_(wanted.from.place) {
-        if (wanted.view != nullptr) keys_ = wanted.view->keys;
-    }
+        : hub_(owner), limits_(owner.limits()), from_(wanted.from.place), selection_(key_selection::of(wanted.view)) {}
 
     /// Returns the page of the first of the remaining streams.
     boost::asio::awaitable<store::event_page> next(std::span<const store::stream_info> remaining) {
@@ -63,7 +61,7 @@ public:
             if (!is_declined(request, ahead_.front())) page = std::move(ahead_.front());
             ahead_.pop_front();
         }
-        if (!page) page = co_await hub_.reads.latest().search_and_read(request, false, keys_);
+        if (!page) page = co_await hub_.reads.latest().search_and_read(request, false, selection_);
         ++tables_;
         rows_ += page->events.size();
         for (const store::event_view& row : page->events)
@@ -94,7 +92,7 @@ private:
             .events_max = limits_.page_events_max,
             .bytes_max = limits_.page_bytes_max,
             .includes_kept = true,
-            .table_keys_max = keys_.empty() ? limits_.small_table_keys() : filtered_table_keys,
+            .table_keys_max = selection_.keys.empty() ? limits_.small_table_keys() : filtered_table_keys,
         };
     }
 
@@ -116,7 +114,7 @@ private:
     hub& hub_;
     const hub_limits& limits_;
     const journal_place& from_;
-    std::vector<std::string> keys_;
+    key_selection selection_;
     std::deque<store::event_page> ahead_;
     std::size_t tables_ = 0;
     std::size_t rows_ = 0;

@@ -19,35 +19,36 @@ bool is_declined(const store::read_request& request, const store::event_page& pa
 }
 
 boost::asio::awaitable<store::event_page>
-latest_reads::read(store::read_request request, bool is_conflated, std::vector<std::string> keys) {
+latest_reads::read(store::read_request request, bool is_conflated, key_selection wanted) {
     if (is_conflated) request.key.clear();
     request.includes_kept = true;
     if (!request.key.empty())
         co_return co_await queue_.read(std::move(request), read_lane::history);
-    if (!is_conflated && keys.empty() && !recall(request, false) && !find_extensible(request)) {
+    if (!is_conflated && wanted.has_all() && !recall(request, false) && !find_extensible(request)) {
         store::read_request small = request;
         small.table_keys_max = limits_.small_table_keys();
         store::event_page page = co_await queue_.read(std::move(small), read_lane::history);
         if (!is_declined(request, page)) co_return page;
     }
-    co_return co_await search_and_read(std::move(request), is_conflated, std::move(keys));
+    co_return co_await search_and_read(std::move(request), is_conflated, std::move(wanted));
 }
 
 boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
-    store::read_request request, bool is_conflated, std::vector<std::string> keys
+    store::read_request request, bool is_conflated, key_selection wanted
 ) {
     request.includes_kept = true;
     request.table_keys_max = 0;
-    const bool is_shared = keys.empty() && !is_conflated;
+    const bool is_shared = wanted.keys.empty() && !is_conflated;
     for (;;) {
-        index_ptr found = keys.empty() ? recall(request, is_conflated) : nullptr;
-        if (!found && is_shared) found = co_await shared_index(request);
+        index_ptr found = wanted.keys.empty() ? recall(request, is_conflated, wanted.prefix) : nullptr;
+        if (!found && is_shared) found = co_await shared_index(request, wanted.prefix);
         if (!found) {
             const read_queue::slot engine = co_await queue_.take_slot();
-            found = co_await find(*engine, request, is_conflated, keys);
+            found = co_await find(*engine, request, is_conflated, wanted);
         }
         store::read_request narrowed = found->narrow(request);
-        auto reading = is_shared && !narrowed.offsets.empty()
+        // The rows of different prefixes interleave, so their readers would wait for each other.
+        auto reading = is_shared && wanted.has_all() && !narrowed.offsets.empty()
                            ? rows_.read(std::move(narrowed))
                            : queue_.read(std::move(narrowed), read_lane::history);
         store::event_page page = co_await std::move(reading);
@@ -70,10 +71,10 @@ boost::asio::awaitable<store::latest_offsets> latest_reads::conflated_offsets(
 }
 
 latest_reads::index_ptr
-latest_reads::recall(const store::read_request& request, bool is_conflated) {
+latest_reads::recall(const store::read_request& request, bool is_conflated, std::string_view prefix) {
     const auto at = std::ranges::find_if(kept_, [&](const index_ptr& one) {
         return one->stream == request.stream && one->is_conflated == is_conflated &&
-               one->can_serve(request);
+               one->key_prefix == prefix && one->can_serve(request);
     });
     if (at == kept_.end()) return nullptr;
     kept_.splice(kept_.begin(), kept_, at);
@@ -84,53 +85,56 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
     store::engine& engine,
     const store::read_request& request,
     bool is_conflated,
-    std::vector<std::string> keys
+    key_selection selection
 ) {
-    const bool has_all_keys = keys.empty();
+    const bool is_kept = selection.keys.empty();
     store::latest_request wanted;
-    wanted.keys = std::move(keys);
+    wanted.includes_keyless = is_conflated && selection.has_all();
+    wanted.keys = std::move(selection.keys);
+    wanted.key_prefix = std::move(selection.prefix);
     wanted.stream = request.stream;
     wanted.after = request.after;
     wanted.through = request.through;
-    wanted.includes_keyless = is_conflated && has_all_keys;
     wanted.offsets_max = offsets_max_;
     table_index index = co_await build_index(engine, queue_, std::move(wanted));
     index.is_conflated = is_conflated;
     const auto found = std::make_shared<table_index>(std::move(index));
-    if (has_all_keys) kept_.push_front(found);
+    if (is_kept) kept_.push_front(found);
     enforce_memory_limit();
     co_return found;
 }
 
 /// Readers of a changing table start at different heads, but can all use one search.
 boost::asio::awaitable<latest_reads::index_ptr>
-latest_reads::shared_index(const store::read_request& request) {
+latest_reads::shared_index(const store::read_request& request, const std::string& prefix) {
+    const std::pair table(request.stream, prefix);
     for (int joins = 0; joins < cache_fill_joins_max; ++joins) {
-        const bool is_own = !searches_.is_running(request.stream);
-        auto search = searches_.join_running(request.stream, extend_or_find(request));
+        const bool is_own = !searches_.is_running(table);
+        auto search = searches_.join_running(table, extend_or_find(request, prefix));
         index_ptr found = co_await std::move(search);
         if (is_own || found->can_serve(request)) co_return found;
     }
-    co_return co_await extend_or_find(request);
+    co_return co_await extend_or_find(request, prefix);
 }
 
 boost::asio::awaitable<latest_reads::index_ptr>
-latest_reads::extend_or_find(store::read_request request) {
+latest_reads::extend_or_find(store::read_request request, std::string prefix) {
     const read_queue::slot engine = co_await queue_.take_slot();
-    if (index_ptr found = recall(request, false)) co_return found;
-    const index_ptr older = find_extensible(request);
+    if (index_ptr found = recall(request, false, prefix)) co_return found;
+    const index_ptr older = find_extensible(request, prefix);
     for (bool is_usable = older != nullptr; is_usable;) {
         if (older->can_serve(request)) co_return older;
         is_usable = co_await extend_index(*engine, queue_, *older);
         enforce_memory_limit();
     }
-    co_return co_await find(*engine, request, false);
+    key_selection wanted{.prefix = std::move(prefix)};
+    co_return co_await find(*engine, request, false, std::move(wanted));
 }
 
-latest_reads::index_ptr latest_reads::find_extensible(const store::read_request& request) const {
+latest_reads::index_ptr latest_reads::find_extensible(const store::read_request& request, std::string_view prefix) const {
     index_ptr newest;
     for (const index_ptr& one : kept_)
-        if (one->stream == request.stream && one->can_extend_to(request))
+        if (one->stream == request.stream && one->key_prefix == prefix && one->can_extend_to(request))
             if (!newest || one->through > newest->through) newest = one;
     return newest;
 }

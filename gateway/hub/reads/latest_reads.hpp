@@ -8,6 +8,7 @@
 #include "hub/reads/row_cache.hpp"
 #include "hub/reads/single_flight.hpp"
 #include "hub/reads/table_index.hpp"
+#include "hub/view.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -23,6 +24,19 @@ namespace streamld {
 /// Whether the store has declined a request with `table_keys_max`, because the table is too large.
 [[nodiscard]] bool is_declined(const store::read_request& request, const store::event_page& page);
 
+/// The keys that a reader needs: those of the list if it has any, and otherwise those with the prefix.
+struct key_selection {
+    std::vector<std::string> keys = {};
+    std::string prefix = {};
+
+    /// `view` can be null.
+    [[nodiscard]] static key_selection of(const view_options* view) {
+        return view != nullptr ? key_selection{view->keys, view->key_prefix} : key_selection();
+    }
+
+    [[nodiscard]] bool has_all() const noexcept { return keys.empty() && prefix.empty(); }
+};
+
 class latest_reads {
 public:
     /// `offsets_max` limits the result of one step of a search.
@@ -34,15 +48,14 @@ public:
     /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
     /// those that compaction has replaced. With a key, it returns all events of that key, because
     /// open_stream() starts such a read before the newest one. A conflated read ignores the key,
-    /// and counts the events without a key as one key. If `keys` is not empty, it may omit the
-    /// events of other keys. Throws store::error.
-    boost::asio::awaitable<store::event_page> read(
-        store::read_request request, bool is_conflated = false, std::vector<std::string> keys = {}
-    );
+    /// and counts the events without a key as one key. It may omit the events of the keys that
+    /// are not wanted. Throws store::error.
+    boost::asio::awaitable<store::event_page>
+    read(store::read_request request, bool is_conflated = false, key_selection wanted = {});
 
     /// As read() without a key, but does not try to read a small table in one step.
     boost::asio::awaitable<store::event_page>
-    search_and_read(store::read_request request, bool is_conflated, std::vector<std::string> keys);
+    search_and_read(store::read_request request, bool is_conflated, key_selection wanted);
 
     /// The first events that a conflated read() would return. The bounds are those of the search,
     /// which can be an earlier one with this epoch. Throws store::error.
@@ -52,23 +65,26 @@ public:
 private:
     using index_ptr = std::shared_ptr<table_index>;
 
-    [[nodiscard]] index_ptr recall(const store::read_request& request, bool is_conflated);
+    [[nodiscard]] index_ptr
+    recall(const store::read_request& request, bool is_conflated, std::string_view prefix = {});
     boost::asio::awaitable<index_ptr> find(
         store::engine& engine,
         const store::read_request& request,
         bool is_conflated,
-        std::vector<std::string> keys = {}
+        key_selection selection = {}
     );
-    boost::asio::awaitable<index_ptr> shared_index(const store::read_request& request);
-    boost::asio::awaitable<index_ptr> extend_or_find(store::read_request request);
-    [[nodiscard]] index_ptr find_extensible(const store::read_request& request) const;
+    boost::asio::awaitable<index_ptr>
+    shared_index(const store::read_request& request, const std::string& prefix);
+    boost::asio::awaitable<index_ptr> extend_or_find(store::read_request request, std::string prefix);
+    [[nodiscard]] index_ptr find_extensible(const store::read_request& request, std::string_view prefix = {}) const;
     void enforce_memory_limit();
 
     read_queue& queue_;
     const hub_limits& limits_;
     std::size_t offsets_max_;
     std::list<index_ptr> kept_; // The one that was used last comes first.
-    single_flight<std::string, index_ptr> searches_{queue_.shard_turn(), queue_.jobs()};
+    // By stream and key prefix.
+    single_flight<std::pair<std::string, std::string>, index_ptr> searches_{queue_.shard_turn(), queue_.jobs()};
     row_cache rows_{queue_};
 };
 

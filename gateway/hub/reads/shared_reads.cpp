@@ -55,7 +55,7 @@ boost::asio::awaitable<store::event_page>
 shared_reads::read_events(const page_request& wanted, read_size size) {
     store::read_request request = store_request(wanted, size);
     if (wanted.mode == read_mode::all) return queue_.read(std::move(request), read_lane::history);
-    const auto keys = wanted.format.view ? wanted.format.view->keys : std::vector<std::string>();
+    const auto keys = key_selection::of(wanted.format.view.get());
     return latest_.read(std::move(request), wanted.mode == read_mode::conflated, keys);
 }
 

@@ -24,7 +24,7 @@ boost::asio::awaitable<std::optional<offsets_by_key>> find_changed_rows(
 ) {
     std::set<std::string> keys;
     for (const store::event_view& event : changes.events)
-        if (!event.key.empty()) keys.emplace(event.key);
+        if (index.covers(event.key)) keys.emplace(event.key);
     offsets_by_key rows;
     if (keys.empty()) co_return rows;
     store::latest_request search{index.stream, index.after, index.through};
@@ -102,6 +102,7 @@ build_index(store::engine& log, const read_queue& queue, store::latest_request r
             step.includes_keyless = false;
             index = {
                 .stream = step.stream,
+                .key_prefix = step.key_prefix,
                 .built_at = step.through,
                 .through = step.through,
                 .after = step.after,
@@ -138,7 +139,7 @@ extend_index(store::engine& log, const read_queue& queue, table_index& index) {
 
     std::vector<store::offset_t> added;
     for (const store::event_view& event : changes.events) {
-        if (event.key.empty()) continue;
+        if (!index.covers(event.key)) continue;
         added.push_back(event.offset);
         const auto [row, is_new] = rows->emplace(event.key, event.offset);
         if (!is_new)

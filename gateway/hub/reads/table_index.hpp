@@ -15,6 +15,7 @@ namespace streamld {
 
 struct table_index {
     std::string stream;
+    std::string key_prefix = {}; // The index may lack the keys that begin otherwise.
     bool is_conflated = false;
     store::stream_bounds bounds; // As of the end of the search.
     // The index describes the table as of any number from `built_at` to `through`.
@@ -27,6 +28,10 @@ struct table_index {
     offset_set offsets;
     // Maps a member of `offsets` to the next event with the same key, if there is one.
     std::map<store::offset_t, store::offset_t> replaced_by;
+
+    [[nodiscard]] bool covers(std::string_view key) const noexcept {
+        return !key.empty() && key.starts_with(key_prefix);
+    }
 
     [[nodiscard]] bool can_serve(const store::read_request& request) const;
 

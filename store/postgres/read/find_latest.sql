@@ -1,7 +1,7 @@
 -- Implements latest_request (store/engine.hpp). `s` is the stream, and `r` is the request within its bounds.
 -- newest_per_key() cannot work in steps, so it is called only if it will use a checkpoint. `walk` visits at most r.keys_max
 -- keys. It reads event_key backward, so that one lookup usually finds both the next key and its newest event.
-PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text) AS
+PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text, text) AS
 SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
     array_to_string(ARRAY(
     SELECT sequence
@@ -23,7 +23,7 @@ SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has
             FROM unnest($6) AS k (key)
             OFFSET 0)
         UNION ALL (
-            SELECT DISTINCT ON (key) CASE WHEN key IS NOT NULL AND
+            SELECT DISTINCT ON (key) CASE WHEN key ^@ $9 AND
                 (sequence > s.purged_through
                     OR content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json') THEN sequence END
             FROM (
@@ -53,7 +53,7 @@ CROSS JOIN LATERAL (
     SELECT b.*, nullif($7, 0) AS keys_max, CASE
         WHEN cardinality($6) > 0 THEN 'keys'
         WHEN b.through - b.after <= 1024 THEN 'scan'
-        WHEN EXISTS (
+        WHEN $9 = '' AND EXISTS (
             SELECT
             FROM streamld.key_checkpoint AS c
             WHERE stream_id = s.id AND keys IS NOT NULL
@@ -68,10 +68,9 @@ CROSS JOIN LATERAL (
     FROM (
         WITH RECURSIVE k AS (
             (SELECT key, sequence, content_type FROM streamld.event
-\if :resumes
-             WHERE stream_id = s.id AND r.method = 'walk' AND key < $8
-\else
-             WHERE stream_id = s.id AND r.method = 'walk' AND key IS NOT NULL
+             WHERE stream_id = s.id AND r.method = 'walk' AND key >= $9
+\if :has_upper_key
+                AND key < $8
 \endif
              ORDER BY key DESC, sequence DESC LIMIT 1)
             UNION ALL
@@ -79,7 +78,7 @@ CROSS JOIN LATERAL (
             FROM k
             CROSS JOIN LATERAL (
                 SELECT key, sequence, content_type FROM streamld.event
-                WHERE stream_id = s.id AND key < k.key
+                WHERE stream_id = s.id AND key < k.key AND key >= $9
                 ORDER BY key DESC, sequence DESC LIMIT 1) AS e)
         SELECT key, CASE
             WHEN sequence > r.through THEN (

@@ -8,6 +8,17 @@
 
 namespace streamld::store::postgres {
 
+namespace {
+
+/// Returns a text that is greater than every key with this prefix, and less than all later keys.
+std::string text_after_prefix(std::string prefix) {
+    while (prefix.size() <= name_bytes_max)
+        prefix += "\U0010FFFF";
+    return prefix;
+}
+
+} // namespace
+
 boost::asio::awaitable<latest_offsets>
 find_latest(connection& db, latest_request request, deadline_t deadline) {
     struct latest_row {
@@ -16,9 +27,13 @@ find_latest(connection& db, latest_request request, deadline_t deadline) {
         std::string_view resume_key;
     };
 
-    query search(query_file("read/find_latest", request.resume_key.empty() ? "" : ":resumes"));
+    std::string upper_key = std::move(request.resume_key);
+    if (upper_key.empty() && !request.key_prefix.empty())
+        upper_key = text_after_prefix(request.key_prefix);
+    query search(query_file("read/find_latest", upper_key.empty() ? "" : ":has_upper_key"));
     search.bind(request.stream, request.after, request.through, request.offsets_max);
-    search.bind(request.includes_keyless, request.keys, request.step_keys_max, request.resume_key);
+    search.bind(request.includes_keyless, request.keys, request.step_keys_max, upper_key);
+    search.bind(request.key_prefix);
     const result rows = co_await ask_with_index_plans(db, std::move(search), deadline);
     const latest_row row = rows.first<latest_row>().value_or(latest_row());
     latest_offsets found;

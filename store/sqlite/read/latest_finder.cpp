@@ -30,14 +30,19 @@ struct latest_search {
     std::int64_t through;
     std::size_t offsets_max;
     bool includes_keyless;
+    std::string_view key_prefix;
     std::unordered_set<std::string> seen_keys = {};
     std::vector<offset_t> offsets = {};
 
     void scan_staged() {
         const event_page staged = staged_events(db, stream, offset_of(after), offset_of(through));
         for (auto event = staged.events.rbegin(); event != staged.events.rend(); ++event)
-            if ((includes_keyless || !event->key.empty()) && seen_keys.emplace(event->key).second)
+            if ((includes_keyless || !event->key.empty()) && is_first_sight(event->key))
                 offsets.push_back(event->offset);
+    }
+
+    bool is_first_sight(std::string_view key) {
+        return key.starts_with(key_prefix) && seen_keys.emplace(key).second;
     }
 
     void scan_keyless() {
@@ -59,7 +64,7 @@ struct latest_search {
             WHERE id > ?1 AND id <= ?2 AND key IS NOT NULL
             ORDER BY id DESC)";
         for (const auto row = db.query(sql, after, through); row->step();)
-            if (seen_keys.emplace(row->bytes(1)).second) add(row->integer(0));
+            if (is_first_sight(row->bytes(1))) add(row->integer(0));
     }
 
     /// Returns the key at which it stopped, or an empty string if it has visited all keys.
@@ -67,17 +72,17 @@ struct latest_search {
         constexpr const char* previous_key = R"(
             SELECT id, key
             FROM streamld_event
-            WHERE id >> 40 = ?1 AND key < ?2
+            WHERE id >> 40 = ?1 AND key < ?2 AND key >= ?3
             ORDER BY key DESC, id DESC
             LIMIT 1)";
         // The byte FF is greater than all UTF-8.
-        std::string bound = request.resume_key.empty() ? "\xFF" : request.resume_key;
+        std::string bound = request.resume_key.empty() ? request.key_prefix + "\xFF" : request.resume_key;
         std::string resume_key;
         std::size_t keys = 0;
         std::optional<std::int64_t> usual_cache;
         for (std::string key; resume_key.empty(); bound.swap(key)) {
             if (++keys == many_keys) usual_cache = resize_cache(db, walking_cache_pages);
-            const auto row = db.query(previous_key, stream.id, bound);
+            const auto row = db.query(previous_key, stream.id, bound, request.key_prefix);
             if (!row->step()) break;
             key = row->bytes(1);
             std::int64_t id = row->integer(0);
@@ -124,7 +129,8 @@ find_latest(connection& db, const stream_row& stream, const latest_request& requ
         stream.event_id(after),
         stream.event_id(through),
         request.offsets_max,
-        request.includes_keyless};
+        request.includes_keyless,
+        request.key_prefix};
     search.scan_staged();
     search.scan_keyless();
     if (!request.keys.empty())

@@ -13,6 +13,7 @@ import { PostgresServer, withSql } from "../../support/postgres.mjs";
 import { publishMany, streamNames } from "../../support/publish_many.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { needsCommand } from "../../support/tools.mjs";
+import { until } from "../../support/wait.mjs";
 import { publishRounds } from "./fleet.mjs";
 
 const pageReads = "^\\s*(WITH RECURSIVE page|SELECT.*read_pages)";
@@ -65,6 +66,23 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.ok(calls > 0 && calls <= 3 && rows < 3300, `${calls} statements, ${rows} rows`);
   });
 
+  await t.test("a pattern finds a time with a few statements, however many streams it has", async () => {
+    const meters = streamNames("meter", 1500);
+    const report = (payload) => publishRounds(gateway, meters, 2, () => ({ payload }));
+    await report("early");
+    const since = (await call(gateway, "GET", "/events?match=meter.*&last=1")).json.events[0].createdAtMs + 1;
+    await until(() => Date.now() >= since, "the next millisecond");
+    meters.reverse();
+    await report("late");
+    await sql("SELECT pg_stat_statements_reset()");
+
+    const { events } = (await call(gateway, "GET", `/events?match=meter.*&since=${since}&limit=1`)).json;
+
+    assert.deepEqual([events[0].sequence, events[0].payload], [3, "late"]);
+    const { calls } = await costOf("read_entries|RECURSIVE halves");
+    assert.ok(calls > 0 && calls <= 25, `${calls} statements`);
+  });
+
   await t.test("readers at different heads share one load", async () => {
     await load(2000, (n) => ({ streamId: "orders", key: `${n}` }));
 
@@ -86,6 +104,16 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assertSequences(await readAll(gateway, "large", { query: "from=latest" }), 5001, 40_000);
 
     assert.equal((await costOf(searches)).calls, 3);
+  });
+
+  await t.test("a key prefix reads only its rows, and its pages share one search", async () => {
+    await sql("SELECT pg_stat_statements_reset()");
+
+    const rows = await readAll(gateway, "large", { query: "from=latest&key-prefix=30" });
+
+    assert.equal(rows.length, 1111);
+    assert.equal((await costOf(searches)).calls, 1);
+    assert.ok((await costOf(pageReads)).rows < 1200);
   });
   await gateway.stop();
 });
