@@ -212,6 +212,9 @@ struct latest_request {
     // Only the keys that begin with this text are needed. An engine may still return the events of
     // others. It must be UTF-8, and excludes `includes_keyless`.
     std::string key_prefix = {};
+    // If positive, the search may pass only about this many of the newest stored events, and then
+    // costs no more than reading them. See latest_offsets::after.
+    std::size_t recent_events_max = 0;
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.
@@ -221,6 +224,7 @@ struct latest_offsets {
     stream_bounds bounds;
     std::vector<offset_t> offsets; // Ascending; the lowest ones, if there are more than asked for.
     std::string resume_key = {};   // Empty if the search is complete.
+    offset_t after = 0;            // `recent_events_max` has excluded the events up to here.
 };
 
 struct consumer_offset {

@@ -30,6 +30,8 @@ std::optional<store::event_view>
 event_filter::apply(const view_options& view, filter_batch& batch, std::size_t index) {
     const store::event_view& event = batch.events_[index];
     if (!view.matches_key(event.key)) return std::nullopt;
+    if (view.omits_deleted_rows && batch.origin_.is_table_load && is_tombstone(event))
+        return std::nullopt;
     const bool is_match = view.conditions.empty() || batch.meets(index, view.conditions);
     if (!view.sends_removals || event.key.empty() || batch.origin_.is_table_load)
         return is_match ? std::optional(event) : std::nullopt;

@@ -12,6 +12,10 @@
 
 namespace streamld {
 
+[[nodiscard]] inline bool is_tombstone(const store::event_view& event) noexcept {
+    return event.content_type == store::tombstone_content_type;
+}
+
 /// One `where` condition.
 struct payload_condition {
     std::string pointer; // A JSON Pointer.
@@ -46,6 +50,7 @@ struct view_options {
     std::vector<payload_condition> conditions; // All must hold.
     bool sends_removals = false;               // Set only if there are conditions.
     std::chrono::milliseconds conflate{0};
+    bool omits_deleted_rows = false; // From the load of a table. Later tombstones are sent.
 
     [[nodiscard]] bool is_filtered() const noexcept {
         return !keys.empty() || !key_prefix.empty() || !conditions.empty();
@@ -59,7 +64,8 @@ struct view_options {
     /// True for all events or those of one key, which the store and a plain tail can serve
     /// directly.
     [[nodiscard]] bool is_simple() const noexcept {
-        return keys.size() <= 1 && key_prefix.empty() && conditions.empty() && !is_conflated();
+        return keys.size() <= 1 && key_prefix.empty() && conditions.empty() && !is_conflated() &&
+               !omits_deleted_rows;
     }
 
     /// The key that the store's index can search for, or an empty string.

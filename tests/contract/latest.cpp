@@ -73,6 +73,25 @@ CONTRACT_CASE(a_search_for_a_prefix_gives_only_its_keys) {
     BOOST_TEST(numbers(in_steps.begin(), in_steps.end()) == expected);
 }
 
+CONTRACT_CASE(a_search_of_recent_events_says_where_it_began) {
+    auto batch = one_event("a", "1");
+    for (int offset = 2; offset <= 3000; ++offset)
+        batch.events.emplace_back("1", std::to_string(offset <= 2990 ? offset : offset % 2));
+    store.append(batch);
+    const auto search = [&](offset_t after, std::size_t events) {
+        const streamld::store::latest_request request{
+            .stream = "a", .after = after, .recent_events_max = events};
+        return store.loop.await(store.engine().find_latest(request, in_time()));
+    };
+
+    const auto recent = search(0, 12);
+    BOOST_TEST(recent.after == 2988);
+    BOOST_TEST(recent.offsets == (numbers{2989, 2990, 2999, 3000}));
+    BOOST_TEST(search(2995, 12).after == 0);
+    BOOST_TEST(search(0, 3000).after == 0);
+    BOOST_TEST(search(0, 3000).offsets.size() == 2991U);
+}
+
 CONTRACT_CASE(long_and_short_ranges_agree_with_a_count_by_hand) {
     const auto key_of = [](offset_t offset) {
         return "\u00e9" + std::to_string(offset * offset % (offset < 900 ? 311 : 97));

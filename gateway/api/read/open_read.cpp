@@ -68,7 +68,8 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
         .page_size = request.page_size,
         .is_strict = request.is_strict,
         .allows_lost_rows = request.allows_lost_rows,
-        .includes_kept = request.includes_kept};
+        .includes_kept = request.includes_kept,
+        .newest_rows = request.is_from_latest() ? request.newest_rows : std::nullopt};
     offset_t through = request.through.value_or(store::offset_max);
     // The store can only count back from the head, and only all events or those of one key.
     const bool needs_search = request.through || !request.view.is_simple();

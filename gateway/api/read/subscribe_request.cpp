@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace streamld::api {
 
@@ -51,6 +52,14 @@ void parse_from(const std::string& text, subscribe_request& into) {
         throw problem(kind::invalid_parameter, "`from` must be `snapshot` or `latest`");
     if (into.pattern && text == "snapshot")
         throw problem(kind::invalid_parameter, "from=snapshot applies only to a single stream");
+    if (into.start.kind == store::start_kind::last) {
+        if (into.pattern)
+            throw problem(
+                kind::invalid_parameter, "from=latest with `last` applies only to a single stream"
+            );
+        into.newest_rows = std::exchange(into.start.value, 0);
+        into.view.omits_deleted_rows = true;
+    }
     into.start.kind = text == "latest" ? store::start_kind::oldest : store::start_kind::snapshot;
     if (text == "latest") into.latest_through = store::offset_max;
 }
@@ -210,7 +219,9 @@ constexpr read_option option_table[] = {
 };
 
 subscribe_request parse_read_options(const parameters& query, subscribe_request request) {
-    int starts = 0;
+    const std::string* const from = query.find("from");
+    // These two form one start option.
+    int starts = from != nullptr && *from == "latest" && query.find("last") != nullptr ? -1 : 0;
     for (const read_option& option : option_table) {
         if (query.find(option.name) == nullptr) continue;
         if (request.pattern && !option.supports_patterns)
@@ -223,7 +234,8 @@ subscribe_request parse_read_options(const parameters& query, subscribe_request 
         if (option.is_start && ++starts > 1)
             throw problem(
                 kind::invalid_parameter,
-                "specify only one of `after`, `last`, `since`, `from` and `consumer`"
+                "specify only one of `after`, `last`, `since`, `from` and `consumer`, or from=latest "
+                "with `last`"
             );
     }
     if (request.pattern && starts > 0) request.pattern->after.reset();

@@ -35,6 +35,7 @@ struct subscribe_request {
     std::string epoch; // Empty if the client has named none.
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<store::offset_t> latest_through;
+    std::optional<store::offset_t> newest_rows; // The `last` of from=latest.
     std::optional<pattern_request> pattern; // Replaces `stream`.
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();

@@ -29,8 +29,10 @@ std::string start_advice(const invocation& call) {
     std::vector<std::string> given;
     for (const char* const option : {"after", "last", "since", "consumer"})
         if (!call.text(option).empty()) given.emplace_back(option);
-    if (call.has("latest")) given.emplace_back("latest");
+    if (call.has("latest") && call.text("last").empty()) given.emplace_back("latest");
     if (given.size() > 1) return std::string{single_start_advice};
+    if (call.has("match") && call.has("latest") && call.has("last"))
+        return "--latest with --last applies only to a single stream, not with --match";
 
     if (call.has("match") && !call.text("after").empty()) {
         if (parse_position(call.text("after"))) return {};

@@ -31,6 +31,6 @@ void check_client_arguments(const invocation& call);
 inline constexpr std::string_view missing_stream_error =
     "the stream name is missing; run streamld streams to list the streams";
 inline constexpr std::string_view single_start_advice =
-    "use only one of --after, --last, --since, --consumer and --latest";
+    "use only one of --after, --last, --since, --consumer and --latest, or --latest with --last";
 
 } // namespace streamld::app

@@ -55,7 +55,7 @@ constexpr const char* overtaken_message =
     "again";
 
 int count_starts(const invocation& call) {
-    int starts = call.has("latest") ? 1 : 0;
+    int starts = call.has("latest") && call.text("last").empty() ? 1 : 0;
     for (const char* const option : {"after", "last", "since", "consumer"})
         if (!call.text(option).empty()) ++starts;
     return starts;

@@ -57,6 +57,17 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
     }
 }
 
+boost::asio::awaitable<latest_reads::index_ptr> latest_reads::index_of(
+    store::read_request request, key_selection wanted, std::size_t recent_events_max
+) {
+    if (wanted.keys.empty()) {
+        if (index_ptr known = recall(request, false, wanted.prefix)) co_return known;
+        if (recent_events_max == 0) co_return co_await shared_index(request, wanted.prefix);
+    }
+    const read_queue::slot engine = co_await queue_.take_slot();
+    co_return co_await find(*engine, request, false, std::move(wanted), recent_events_max);
+}
+
 boost::asio::awaitable<store::latest_offsets> latest_reads::conflated_offsets(
     store::engine& engine, store::read_request request, std::string epoch
 ) {
@@ -85,7 +96,8 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
     store::engine& engine,
     const store::read_request& request,
     bool is_conflated,
-    key_selection selection
+    key_selection selection,
+    std::size_t recent_events_max
 ) {
     const bool is_kept = selection.keys.empty();
     store::latest_request wanted;
@@ -96,6 +108,7 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
     wanted.after = request.after;
     wanted.through = request.through;
     wanted.offsets_max = offsets_max_;
+    wanted.recent_events_max = recent_events_max;
     table_index index = co_await build_index(engine, queue_, std::move(wanted));
     index.is_conflated = is_conflated;
     const auto found = std::make_shared<table_index>(std::move(index));

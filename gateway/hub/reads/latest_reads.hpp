@@ -62,16 +62,22 @@ public:
     boost::asio::awaitable<store::latest_offsets>
     conflated_offsets(store::engine& engine, store::read_request request, std::string epoch);
 
-private:
     using index_ptr = std::shared_ptr<table_index>;
 
+    /// Returns an index for the range of `request`, and keeps it for read(). If `recent_events_max`
+    /// is positive, the index may begin later; see store::latest_request. Throws store::error.
+    boost::asio::awaitable<index_ptr>
+    index_of(store::read_request request, key_selection wanted, std::size_t recent_events_max);
+
+private:
     [[nodiscard]] index_ptr
     recall(const store::read_request& request, bool is_conflated, std::string_view prefix = {});
     boost::asio::awaitable<index_ptr> find(
         store::engine& engine,
         const store::read_request& request,
         bool is_conflated,
-        key_selection selection = {}
+        key_selection selection = {},
+        std::size_t recent_events_max = 0
     );
     boost::asio::awaitable<index_ptr>
     shared_index(const store::read_request& request, const std::string& prefix);

@@ -85,6 +85,17 @@ std::vector<offset_t> offset_set::after(offset_t offset, std::size_t count) cons
     return found;
 }
 
+offset_t offset_set::before_last(offset_t through, std::size_t count) const {
+    auto end = std::ranges::upper_bound(blocks_, through, {}, &block::first);
+    while (end != blocks_.begin()) {
+        std::vector<offset_t> members = (--end)->decode();
+        members.erase(std::ranges::upper_bound(members, through), members.end());
+        if (count < members.size()) return members[members.size() - count - 1];
+        count -= members.size();
+    }
+    return 0;
+}
+
 offset_t offset_set::shrink(std::size_t bytes_max) noexcept {
     offset_t unchanged = store::offset_max;
     for (; memory_ > bytes_max && blocks_.size() > 1; blocks_.pop_back()) {

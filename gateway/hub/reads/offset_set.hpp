@@ -20,6 +20,9 @@ public:
     [[nodiscard]] std::vector<store::offset_t>
     after(store::offset_t offset, std::size_t count) const;
 
+    /// Returns the member that precedes the last `count` members up to `through`, or 0.
+    [[nodiscard]] store::offset_t before_last(store::offset_t through, std::size_t count) const;
+
     /// Removes the highest members until the rest fits, but never all. Returns the number up to
     /// which the set is unchanged.
     store::offset_t shrink(std::size_t bytes_max) noexcept;

@@ -105,7 +105,7 @@ build_index(store::engine& log, const read_queue& queue, store::latest_request r
                 .key_prefix = step.key_prefix,
                 .built_at = step.through,
                 .through = step.through,
-                .after = step.after,
+                .after = std::max(step.after, found.after),
                 .scanned = step.through};
         } else if (found.bounds.epoch != index.bounds.epoch) {
             step = request;

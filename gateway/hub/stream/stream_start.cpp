@@ -1,6 +1,7 @@
 #include "hub/stream/stream_start.hpp"
 
 #include "base/memory_budget.hpp"
+#include "hub/stream/newest_rows.hpp"
 
 namespace streamld {
 
@@ -52,6 +53,8 @@ reader_at_start(const opening& found, const open_request& request, const hub_lim
 
 boost::asio::awaitable<void>
 add_earlier_losses(hub& owner, opening& found, const open_request& request) {
+    // Lost rows are older than all that remain.
+    if (found.has_all_newest_rows) co_return;
     if (request.latest_through == store::offset_max && found.bounds.floor() > 0) {
         const read_queue::slot slot = co_await owner.queue.take_slot();
         std::vector<store::stream_info> table(1, {request.stream, found.bounds});
@@ -90,7 +93,15 @@ boost::asio::awaitable<void> locate_row(hub& owner, opening& found, const open_r
 boost::asio::awaitable<void> locate_start(hub& owner, opening& found, const open_request& request) {
     using store::start_kind;
     const start_kind kind = request.start.kind;
-    if (request.latest_through == store::offset_max && !request.key.empty()) {
+    if (request.newest_rows) {
+        found.bounds = co_await owner.reads.bounds(request.stream);
+        const store::stream_info table{request.stream, found.bounds};
+        const auto count = static_cast<std::size_t>(*request.newest_rows);
+        const newest_rows rows = co_await find_newest_rows(owner, table, *request.format.view, count);
+        found.after = rows.after;
+        found.has_all_newest_rows = rows.count == count;
+        found.latest_through = found.bounds.head;
+    } else if (request.latest_through == store::offset_max && !request.key.empty()) {
         co_await locate_row(owner, found, request);
     } else if (request.latest_through == store::offset_max) {
         found.bounds = co_await owner.reads.bounds(request.stream);

@@ -23,6 +23,8 @@ struct open_request {
     bool is_strict = false;        // A range or page gets a gap instead of skipping trimmed events.
     bool allows_lost_rows = false; // The reader resumes a table that it knows to be partial.
     bool includes_kept = false;    // A range from the oldest event begins with the kept events.
+    // With from=latest, only this many of the newest rows. The format must then have a view.
+    std::optional<offset_t> newest_rows = {};
 };
 
 /// Where a subscription begins, or the gap that prevents it.
@@ -36,6 +38,7 @@ struct opening {
     read_notice notice;
     // If this is lower than `after`, the start option also selects the removed events in between.
     offset_t wanted_after = store::offset_max;
+    bool has_all_newest_rows = false; // The table has as many rows as `newest_rows` asks for.
     store::stream_bounds bounds;
     std::optional<read_signal> gap;
     offset_t through = store::offset_max; // The end of a range.

@@ -1,7 +1,7 @@
 -- Implements latest_request (store/engine.hpp). `s` is the stream, and `r` is the request within its bounds.
 -- newest_per_key() cannot work in steps, so it is called only if it will use a checkpoint. `walk` visits at most r.keys_max
 -- keys. It reads event_key backward, so that one lookup usually finds both the next key and its newest event.
-PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text, text) AS
+PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text, text, bigint) AS
 SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
     array_to_string(ARRAY(
     SELECT sequence
@@ -42,7 +42,7 @@ SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has
     ) AS found (sequence)
     WHERE sequence > r.after
     ORDER BY sequence
-    LIMIT $4), ','), walk.resume_key
+    LIMIT $4), ','), walk.resume_key, r.excluded_through
 FROM (
     SELECT *
     FROM streamld.stream_identity AS i
@@ -52,7 +52,7 @@ FROM (
 CROSS JOIN LATERAL (
     SELECT b.*, nullif($7, 0) AS keys_max, CASE
         WHEN cardinality($6) > 0 THEN 'keys'
-        WHEN b.through - b.after <= 1024 THEN 'scan'
+        WHEN b.through - b.after <= 1024 OR $10 > 0 THEN 'scan'
         WHEN $9 = '' AND EXISTS (
             SELECT
             FROM streamld.key_checkpoint AS c
@@ -60,7 +60,17 @@ CROSS JOIN LATERAL (
                 AND c.through BETWEEN greatest(s.purged_through, b.through - 10 * key_count) AND b.through) THEN 'checkpoint'
         ELSE 'walk'
     END AS method
-    FROM (SELECT greatest($2, s.floor) AS after, least($3, s.head) AS through) AS b
+    FROM (
+        SELECT greatest($2, s.floor, excluded.sequence) AS after, least($3, s.head) AS through,
+            coalesce(excluded.sequence, 0) AS excluded_through
+        FROM (SELECT (
+            SELECT sequence
+            FROM streamld.event
+            WHERE $10 > 0 AND stream_id = s.id AND sequence > greatest($2, s.floor) AND sequence <= least($3, s.head)
+            ORDER BY sequence DESC
+            LIMIT 1 OFFSET $10) OFFSET 0
+        ) AS excluded (sequence)
+    ) AS b
     OFFSET 0) AS r
 CROSS JOIN LATERAL (
     SELECT array_agg(sequence ORDER BY sequence) FILTER (WHERE sequence > r.after) AS sequences,

@@ -34,6 +34,18 @@ struct latest_search {
     std::unordered_set<std::string> seen_keys = {};
     std::vector<offset_t> offsets = {};
 
+    /// Keeps the staged events and `count` others. Returns the last excluded event, or 0.
+    offset_t skip_older_events(std::size_t count) {
+        constexpr const char* sql = R"(
+            SELECT id
+            FROM streamld_event
+            WHERE id > ?1 AND id <= ?2
+            ORDER BY id DESC
+            LIMIT 1 OFFSET ?3)";
+        const auto id = db.integer(sql, after, through, static_cast<std::int64_t>(count));
+        return id ? offset_of(after = *id) : 0;
+    }
+
     void scan_staged() {
         const event_page staged = staged_events(db, stream, offset_of(after), offset_of(through));
         for (auto event = staged.events.rbegin(); event != staged.events.rend(); ++event)
@@ -131,11 +143,13 @@ find_latest(connection& db, const stream_row& stream, const latest_request& requ
         request.offsets_max,
         request.includes_keyless,
         request.key_prefix};
+    const bool is_recent = request.recent_events_max > 0;
+    if (is_recent) found.after = search.skip_older_events(request.recent_events_max);
     search.scan_staged();
     search.scan_keyless();
     if (!request.keys.empty())
         search.look_up(request.keys);
-    else if (through - after > few_events)
+    else if (through - after > few_events && !is_recent)
         found.resume_key = search.walk_keys(request);
     else
         search.scan_events();

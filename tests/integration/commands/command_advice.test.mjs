@@ -39,7 +39,8 @@ const errors = [
   [["read", "s", "--last", "x"], /--last must be a whole number, not 'x'/],
   [["read", "s", "--since", "noon"], /--since must be a time/],
   [["read", "s", "--limit", "0"], /--limit must be at least 1/],
-  [["tail", "s", "--last", "1", "--latest"], /only one of --after, --last/],
+  [["tail", "s", "--since", "1h", "--latest"], /only one of --after, --last/],
+  [["tail", "s.*", "--match", "--last", "1", "--latest"], /applies only to a single stream/],
   [["tail", "s*", "--match", "--last", "10001"], /at most 10000/],
   [["tail", "s*", "--match", "--after", "7"], /--after must be 0 or a position/],
 ];

@@ -106,6 +106,15 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.equal((await costOf(searches)).calls, 3);
   });
 
+  await t.test("the rows that changed last need one short search", async () => {
+    await load(5000, (n) => ({ streamId: "board", key: `${n}` }));
+
+    assertSequences(await readAll(gateway, "board", { query: "from=latest&last=50" }), 4951, 5000);
+
+    assert.equal((await costOf(searches)).calls, 1);
+    assert.ok((await costOf(pageReads)).rows < 120);
+  });
+
   await t.test("a key prefix reads only its rows, and its pages share one search", async () => {
     await sql("SELECT pg_stat_statements_reset()");
 
