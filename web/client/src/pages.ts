@@ -10,7 +10,7 @@ import type {
   ReadOptions,
   ReadResult,
 } from "./types.js";
-import { viewOf } from "./view.js";
+import { refuseOptions, startOptions, viewOf } from "./view.js";
 import {
   type Envelope,
   type GapSignal,
@@ -29,6 +29,7 @@ export async function readEvents(
   options: ReadOptions,
   deliveries: Deliveries,
 ): Promise<ReadResult> {
+  refuseOptions(options, [...startOptions, "until"]);
   const { before, limit = 100, signal, ...filter } = options;
   const pages: EventPage[] = [];
   const ask: AskPage = async (query) => {

@@ -2,6 +2,7 @@
 
 import { parseDuration } from "./duration.js";
 import type { GapDecision, SubscriptionState } from "./types.js";
+import { refuseOptions } from "./view.js";
 import type { GapSignal, Start, Subscribed } from "./wire.js";
 
 export interface Progress {
@@ -25,6 +26,7 @@ export interface Progress {
 }
 
 export function begin(asked: Omit<Start, "since"> & { readonly since?: string | Date }): Progress {
+  refuseOptions(asked, ["before", "until"]);
   const { after, latestThrough, last, since, from, consumer, epoch } = asked;
   return {
     state: "connecting",
@@ -150,9 +152,10 @@ export function goOn(
   decision: Exclude<GapDecision, "stop">,
   { epoch, head = 0, oldestAvailable = head + 1 }: GapSignal,
 ): Progress {
+  const { from, last } = progress.start;
   let start: Start = { from: "snapshot" };
   if (decision === "oldest") start = { after: oldestAvailable - 1, epoch };
-  else if (decision === "latest") start = { from: "latest" };
+  else if (decision === "latest") start = { from: decision, ...(from && last !== undefined && { last }) };
   else if (decision !== "recover") start = { after: decision.after, epoch };
   return {
     ...progress,

@@ -109,12 +109,12 @@ export type EndReason = "abandoned";
 
 /**
  * Set at most one start option: `after`, `last`, `since`, `from` or `consumer`. Without a start option, the
- * subscription receives only new events.
+ * subscription receives only new events. `from: "latest"` can have `last`.
  */
 export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
   /** Start after this sequence number. 0 starts at event 1, and reports a gap if that event was removed. */
   readonly after?: number;
-  /** Start with this many of the newest events. */
+  /** Start with this many of the newest events. With `from: "latest"`, it counts the rows that are not deleted. */
   readonly last?: number;
   /**
    * Start at the first event stored at or after a time. The value is a `Date`, a timestamp (`2026-01-31T08:00:00Z`), or
@@ -690,4 +690,7 @@ export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | 
 export type TableSource = string | { readonly match: string };
 
 /** The filters and conflation of a table. A row that stops matching is removed. */
-export type TableOptions = Omit<ViewOptions, "removals">;
+export interface TableOptions extends Omit<ViewOptions, "removals"> {
+  /** Keep only this many rows: those that changed last. It is not available for a pattern. */
+  readonly last?: number | undefined;
+}

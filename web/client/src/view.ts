@@ -17,6 +17,15 @@ export function viewOf({ key, keyPrefix, where, removals, conflate }: ViewOption
   };
 }
 
+export const startOptions = ["after", "last", "since", "from", "consumer", "latestThrough"];
+
+/** Throws if one of these options is set. Ignoring it would return other events than the caller expects. */
+export function refuseOptions(options: object, names: readonly string[]): void {
+  for (const name of names)
+    if (options[name as keyof object] !== undefined)
+      throw new TypeError(`the option "${name}" is not available here`);
+}
+
 /** True if the view can skip sequence numbers. */
 export const isSparse = ({ key, keyPrefix, where, conflate }: View): boolean =>
   (key ?? keyPrefix ?? where ?? conflate) !== undefined;

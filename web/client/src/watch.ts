@@ -17,6 +17,7 @@ import type {
   SubscriptionState,
   TableSource,
 } from "./types.js";
+import { refuseOptions, startOptions } from "./view.js";
 
 /** The state of a watch. */
 export interface WatchStatus {
@@ -53,8 +54,10 @@ const backoff = { minimum: 500, maximum: 30_000 };
 export function watchStreams(
   sources: TableSource | readonly TableSource[],
   refresh: Refresh,
-  { client = pageClient(), interval = 250, onStatus = logError }: WatchOptions = {},
+  options: WatchOptions = {},
 ): () => void {
+  refuseOptions(options, [...startOptions, "key", "keyPrefix", "where", "conflate"]);
+  const { client = pageClient(), interval = 250, onStatus = logError } = options;
   const subscriptions = new Map<TableSource, Subscription | PatternSubscription>();
   const stopped = new AbortController();
   let pauseTimer: ReturnType<typeof setTimeout> | undefined;

@@ -18,6 +18,7 @@ import type {
 import { isSparse, viewOf } from "../view.js";
 import type { View } from "../wire.js";
 import type { Written } from "../written.js";
+import { TableRows } from "./table_rows.js";
 
 /** Undefined: there was no such row, or is none any more. */
 export interface Change<Row> {
@@ -51,22 +52,26 @@ interface Waiter {
 const echoWaitMs = 250;
 
 export class Mirror<Row> {
-  /** Always as the stream was at some number: while they are read anew, the old ones stay. */
-  rows = new Map<string, TimedRow<Row>>();
   /** What the load of `rows` has reported. A subscription that resumes the table does not repeat it. */
   losses: Incomplete;
   readonly #client: CollectionClient;
   readonly #source: TableSource;
   readonly #view: View;
+  readonly #last: number | undefined;
+  /** The `last` of the current subscription. */
+  #requested: number | undefined;
   readonly #watcher: MirrorWatcher<Row>;
   readonly #waiters = new Set<Waiter>();
   /** The newest sequence number received from each stream of a pattern. */
   readonly #cursors = new Map<string, number>();
   /** The subscription of a client of the application's own making lacks `catchUp`. */
-  readonly #subscription: (Subscription<Row> | PatternSubscription<Row>) &
+  #subscription: (Subscription<Row> | PatternSubscription<Row>) &
     Partial<Pick<Reader, "catchUp">>;
+  #table = new TableRows<TimedRow<Row>>();
   /** What will replace the rows when it is whole. */
-  #draft: Map<string, TimedRow<Row>> | undefined = new Map();
+  #draft: TableRows<TimedRow<Row>> | undefined;
+  #isReplacingSubscription = false;
+  #isClosed = false;
   #echoTimer: ReturnType<typeof setTimeout> | undefined;
   #runningSync: Promise<void> | undefined;
   #nextSync: Promise<void> | undefined;
@@ -80,8 +85,15 @@ export class Mirror<Row> {
     this.#client = client;
     this.#source = source;
     this.#view = viewOf(options);
+    this.#last = this.#requested = options.last;
     this.#watcher = watcher;
+    this.#startDraft();
     this.#subscription = this.#subscribe();
+  }
+
+  /** Always as the stream was at some number: while they are read anew, the old ones stay. */
+  get rows(): ReadonlyMap<string, TimedRow<Row>> {
+    return this.#table.shown;
   }
 
   get state(): SubscriptionState {
@@ -121,25 +133,34 @@ export class Mirror<Row> {
   sync(): Promise<void> {
     this.#nextSync ??= Promise.resolve(this.#runningSync).then(() => {
       this.#nextSync = undefined;
-      this.#runningSync = this.#subscription.catchUp?.();
+      this.#runningSync = this.#catchUp();
       return this.#runningSync;
     });
     return this.#nextSync;
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#subscription.close();
+  }
+
+  async #catchUp(): Promise<void> {
+    const subscription = this.#subscription;
+    await subscription.catchUp?.();
+    if (subscription !== this.#subscription) await this.#catchUp();
   }
 
   #subscribe() {
     const options = {
       from: "latest" as const,
+      ...(this.#requested !== undefined && { last: this.#requested }),
       ...this.#view,
       gap: "latest" as const,
       onEvent: (event: StreamEvent<Row>) => this.#take(event),
       onGap: (gap: Gap) => this.#handleGap(gap),
       onStale: () => this.#watcher.onState?.(),
       onState: (state: SubscriptionState) => {
+        if (this.#isReplacingSubscription) return;
         if (state === "live" || this.hasEnded) this.#adoptDraft();
         this.#release();
         this.#watcher.onState?.();
@@ -170,13 +191,30 @@ export class Mirror<Row> {
       this.#removeStream(stream);
       return;
     }
-    this.#draft = new Map();
+    this.#startDraft();
+  }
+
+  #startDraft(): void {
+    this.#draft = new TableRows(this.#last, this.#requested);
     this.#cursors.clear();
     for (const waiter of this.#waiters) waiter.isCovered = true;
   }
 
+  /** Loads the rows that replace deleted ones, and enough for the next deletions. */
+  #refill(): void {
+    // A listener may have closed the table.
+    if (!this.#table.needsLoad || this.#isClosed) return;
+    this.#isReplacingSubscription = true;
+    this.#subscription.close();
+    this.#isReplacingSubscription = false;
+    this.#requested = 2 * (this.#last as number);
+    this.#startDraft();
+    this.#subscription = this.#subscribe();
+    this.#watcher.onState?.();
+  }
+
   #removeStream(stream: string): void {
-    const rows = this.#draft ?? this.rows;
+    const rows = (this.#draft ?? this.#table).shown;
     const removed = [...rows].filter(([id]) => locateRow(this.#source, id)[0] === stream);
     for (const [id] of removed) rows.delete(id);
     this.#cursors.delete(stream);
@@ -195,25 +233,35 @@ export class Mirror<Row> {
       key = rowId(stream, key);
       this.#cursors.set(stream, sequence);
     }
-    const rows = this.#draft ?? this.rows;
-    const before = rows.get(key)?.payload;
-    if (deleted) rows.delete(key);
-    else rows.set(key, { payload, createdAtMs });
+    const table = this.#draft ?? this.#table;
+    const before = table.shown.get(key)?.payload;
+    const other = table.apply(key, deleted ? undefined : { payload, createdAtMs });
     if (this.#draft) return;
-    this.#watcher.onChanges([{ key, before, after: rows.get(key)?.payload }]);
+    const changes: Change<Row>[] = [{ key, before, after: table.shown.get(key)?.payload }];
+    if (other && other[0] !== key) {
+      const [key, { payload }] = other;
+      changes.push({
+        key,
+        before: deleted ? undefined : payload,
+        after: deleted ? payload : undefined,
+      });
+    }
+    this.#watcher.onChanges(changes);
     this.#release();
+    this.#refill();
   }
 
   #adoptDraft(): void {
-    const [old, rows] = [this.rows, this.#draft];
-    if (!rows) return;
-    this.rows = rows;
+    if (!this.#draft) return;
+    const [old, rows] = [this.rows, this.#draft.shown];
+    this.#table = this.#draft;
     this.losses = addLosses(undefined, this.#subscription);
     this.#draft = undefined;
     const keys = [...new Set([...old.keys(), ...rows.keys()])];
     this.#watcher.onChanges(
       keys.map((key) => ({ key, before: old.get(key)?.payload, after: rows.get(key)?.payload })),
     );
+    this.#refill();
   }
 
   #release(): void {

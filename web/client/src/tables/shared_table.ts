@@ -1,4 +1,4 @@
-// Lets the views of a table share one subscription, if their client, user, source and filters are equal. A view must
+// Lets the views of a table share one subscription, if their client, user, source and options are equal. A view must
 // copy a row before it gives it to the page, which may change it.
 //
 // A view that opens later sees the rows only after the gateway has accepted the subscription again. The token may have
@@ -6,8 +6,8 @@
 
 import { callOut } from "../callout.js";
 import { generationOf } from "../renewals.js";
-import type { CollectionClient, TableOptions, TableSource } from "../types.js";
-import { viewOf } from "../view.js";
+import type { CollectionClient, SubscribeOptions, TableOptions, TableSource } from "../types.js";
+import { refuseOptions, startOptions, viewOf } from "../view.js";
 import type { Written } from "../written.js";
 import { Mirror, type MirrorWatcher } from "./mirror.js";
 
@@ -59,10 +59,16 @@ export class TableHandle<Row> {
     options: TableOptions,
     watcher: MirrorWatcher<Row>,
   ) {
+    const { last, from } = options as SubscribeOptions;
+    refuseOptions({ ...options, last: undefined, from: from === "latest" ? undefined : from }, [
+      ...startOptions,
+      "before",
+      "until",
+    ]);
     this.#open = () => new SharedTable(client, source, options);
     this.#tables = (tables.get(client) ?? new Map()) as Map<string, SharedTable<Row>>;
     // The order of keys and conditions does not matter.
-    this.#id = JSON.stringify([generationOf(client), source, viewOf(options)], (name, value) =>
+    this.#id = JSON.stringify([generationOf(client), source, viewOf(options), last], (name, value) =>
       name === "key" || name === "where" ? [value].flat().sort() : value,
     );
     this.#watcher = watcher;
