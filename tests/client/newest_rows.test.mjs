@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
-import { watchStreams } from "../../web/client/dist/watch.js";
+import { watchStreams } from "../../web/client/dist/store.js";
 import { allTransports, connect } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
@@ -75,7 +75,7 @@ for (const transport of allTransports)
 describe("a collection with last", () => {
   it("equals a plain computation after random changes and deletions, also with a filter", async (t) => {
     const random = generator(9);
-    const below = (count) => Math.floor(random() * count);
+    const below = (count) => random.between(0, count - 1);
     const client = connect(t, gateway);
     const [all, odd] = [open(t, client, "random", { last: 5 }), open(t, client, "random", { last: 3, where: { isOdd: true } })];
     const rows = new Map();

@@ -57,7 +57,7 @@ describe("from=latest with last", () => {
 
   test("the rows equal those of a plain computation, with filters, deletions and compaction", async () => {
     const random = generator(142);
-    const below = (count) => Math.floor(random() * count);
+    const below = (count) => random.between(0, count - 1);
     // The hot keys at the end push all other rows out of the events that the search tries first.
     const keyAt = (index) => (index > 2000 && index < 22_000 ? `hot${below(3)}` : `${"ab"[below(2)]}${below(400)}`);
     const events = Array.from({ length: 22_040 }, (_, index) => ({ key: keyAt(index), payload: { level: below(4) } }));
