@@ -29,13 +29,19 @@ FROM pg_trigger AS t
 JOIN pg_class AS c ON c.oid = t.tgrelid
 WHERE c.relnamespace = to_regnamespace('streamld') AND t.tgenabled <> 'D')";
 
-// The view is the same in both formats.
+// The next streams, each with the number of its readable events, and whether it has others after the
+// head. A page ends after a million events, so that the progress is reported. The view is the same in
+// both formats.
 constexpr const char* next_streams = R"(
-SELECT name, epoch, head, horizon
-FROM streamld.stream
-WHERE name > $1
-ORDER BY name
-LIMIT 1000)";
+SELECT name, epoch, head, horizon,
+    (SELECT count(*) FROM streamld.event WHERE stream_id = s.id AND sequence > s.horizon AND sequence <= s.head),
+    (SELECT 1 FROM streamld.event WHERE stream_id = s.id AND sequence > s.head LIMIT 1) IS NOT NULL
+FROM (
+    SELECT *, sum(head - horizon) OVER (ORDER BY name) - (head - horizon) AS earlier_events
+    FROM (SELECT id, name, epoch, head, horizon FROM streamld.stream WHERE name > $1 ORDER BY name LIMIT 1000) AS page
+) AS s
+WHERE earlier_events < 1000000
+ORDER BY name)";
 
 // The sweeper never revisits the range that it has compacted. An event that it missed there would
 // become visible again when its key's tombstone is purged.
@@ -60,14 +66,6 @@ WHERE n.nspname = 'streamld' AND NOT i.indisvalid)";
 constexpr const char* total_events = R"(
 SELECT coalesce(sum(head - horizon), 0)::bigint
 FROM streamld.stream)";
-
-// Events that can be read, and whether there are others behind the head.
-constexpr const char* count_events = R"(
-SELECT
-    (SELECT count(*) FROM streamld.event WHERE stream_id = s.id AND sequence > s.horizon AND sequence <= s.head),
-    EXISTS (SELECT 1 FROM streamld.event WHERE stream_id = s.id AND sequence > s.head)
-FROM streamld.stream AS s
-WHERE s.name = $1)";
 
 constexpr const char* first_missing = R"(
 SELECT min(before.sequence) + 1
@@ -149,11 +147,22 @@ std::set<std::string> parts_of_format_1(bool has_journal) {
     return parts;
 }
 
+struct counted_stream {
+    std::string name;
+    std::string epoch;
+    offset_t head = 0;
+    offset_t horizon = 0;
+    std::int64_t events = 0;
+    bool exceeds_head = false;
+};
+
 class verification {
 public:
     verification(const std::string& url, const verify_options& options)
         : db_(url), options_(options), report_(options.faults_max) {
         db_.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
+        // The estimate of a page's subqueries is high enough to make the server compile each one.
+        db_.ask("SET LOCAL jit = off");
     }
 
     verify_report run() {
@@ -228,30 +237,29 @@ private:
 
     void check_streams() {
         progress_.total = db_.ask(total_events).one<std::uint64_t>();
-        using bounds = std::tuple<std::string, std::string, offset_t, offset_t>;
-        for (stream_info stream;;) {
-            const auto rows = db_.ask(next_streams, stream.stream).all<bounds>();
+        for (std::string after;;) {
+            const auto rows = db_.ask(next_streams, after).all<counted_stream>();
             if (rows.empty()) return;
-            for (const bounds& row : rows) {
-                std::tie(
-                    stream.stream, stream.bounds.epoch, stream.bounds.head, stream.bounds.horizon
-                ) = row;
-                check_stream(stream);
-            }
+            for (const counted_stream& row : rows)
+                check_stream(row);
+            after = rows.back().name;
         }
     }
 
-    void check_stream(const stream_info& stream) {
-        const std::int64_t expected = stream.bounds.head - stream.bounds.horizon;
-        const auto [found, exceeds_head] =
-            db_.ask(count_events, stream.stream).one<std::int64_t, bool>();
+    void check_stream(const counted_stream& row) {
+        stream_info stream{row.name};
+        stream.bounds.epoch = row.epoch;
+        stream.bounds.head = row.head;
+        stream.bounds.horizon = row.horizon;
+        const std::int64_t expected = row.head - row.horizon;
+        const std::int64_t found = row.events;
         if (report_.check_stream(stream, found))
             report_.add_missing(
                 stream.stream,
                 expected - found,
                 db_.ask(first_missing, stream.stream).one<std::int64_t>()
             );
-        if (exceeds_head) report_.add_behind_head(stream.stream);
+        if (row.exceeds_head) report_.add_behind_head(stream.stream);
         progress_.done += static_cast<std::uint64_t>(expected);
         store::report(options_.watch, progress_);
     }
