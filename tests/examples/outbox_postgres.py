@@ -51,10 +51,11 @@ def count_revenue():
         # Saving 0 returns the current offset and locks it, so other processes wait for this commit.
         sql.execute("SELECT streamld.save_offset('orders', 'revenue', 0)")
         [position] = sql.fetchone()
+        # With LIMIT instead of an upper bound, each page would sort the whole backlog.
         sql.execute(
-            "SELECT sequence, payload_text FROM streamld.events"
-            " WHERE stream = 'orders' AND sequence > %s ORDER BY sequence LIMIT 100",
-            [position],
+            "SELECT sequence, payload_text FROM streamld.events WHERE stream = 'orders'"
+            " AND sequence > %(position)s AND sequence <= %(position)s + 100 ORDER BY sequence",
+            {"position": position},
         )
         events = sql.fetchall()
         require_no_gap(sql, position, events)
