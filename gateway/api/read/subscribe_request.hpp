@@ -50,6 +50,7 @@ struct subscribe_request {
     bool allows_lost_rows = false;
     bool waits_for_mirror = false; // Even if it is a range or a page.
     bool includes_kept = false;    // See open_request.
+    bool accepts_batches = false;  // See websocket_sink.
     // The client handles the notice `snapshot-trimmed`, so that is not a gap.
     bool allows_missing_snapshot = false;
     // Set if the search for `last` continues to its end; see last_search.hpp.

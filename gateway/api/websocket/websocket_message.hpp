@@ -81,6 +81,9 @@ public:
     /// The field's name begins with `@`, so that version 0.4.0 ignores it in a rolling upgrade.
     [[nodiscard]] bool is_pipelined() const noexcept { return find("@pipelined") == "true"; }
 
+    /// True if this SubscriptionRequest accepts arrays of messages. The `@` has the same reason.
+    [[nodiscard]] bool accepts_batches() const noexcept { return find("@batch") == "true"; }
+
     /// A name or key; absent is an error.
     [[nodiscard]] std::string text(std::string_view name) const;
     [[nodiscard]] store::offset_t offset(std::string_view name) const;

@@ -189,6 +189,7 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     if (type == "SubscriptionRequest") {
         subscribe_request asked = message.to_subscribe_request(*names_);
         asked.received_at = connection_->received_at();
+        asked.accepts_batches = message.accepts_batches();
         std::string ref_json{message.ref_json()};
         co_await subscribe(std::move(asked), std::move(ref_json));
     } else if (type == "Publish") {
@@ -334,7 +335,9 @@ void websocket_session::follow(opened_read opened, const std::string& ref_json) 
         ));
     else if (is_confirmed)
         send(subscribed_answer(name, opened.stream, ref_json));
-    auto output = std::make_unique<websocket_sink>(*connection_, ref_json, is_jsonld_);
+    auto output = std::make_unique<websocket_sink>(
+        *connection_, ref_json, is_jsonld_, opened.request.accepts_batches
+    );
     if (opened.notice().has(omission::stale))
         output->signal(opened.signal_at_start(signal_kind::stale));
     subscriptions_.add(std::move(opened), std::move(output), ref_json);

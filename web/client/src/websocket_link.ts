@@ -28,7 +28,10 @@ export function openWebSocket(
   socket.onopen = events.onReady;
   socket.onmessage = ({ data }) => {
     const text = String(data);
-    events.onMessage(parse(text) as ServerMessage, text.length);
+    const messages = [parse(text)].flat() as ServerMessage[];
+    // A message of a batch can close the link.
+    for (const message of messages)
+      if (socket.onmessage) events.onMessage(message, text.length / messages.length);
   };
   socket.onclose = ({ code, reason }) => {
     events.onEnd({
@@ -38,7 +41,10 @@ export function openWebSocket(
     });
   };
   socket.onerror = () => {}; // The close that follows says it.
-  const send: Link["send"] = (message, isPipelined) => socket.send(encode(message, isPipelined));
+  const send: Link["send"] = (message, isPipelined) => {
+    const isSubscription = message["@type"] === "SubscriptionRequest";
+    socket.send(encode({ ...message, ...(isSubscription && { "@batch": true }) }, isPipelined));
+  };
   return {
     send,
     probe: () => send(probe),

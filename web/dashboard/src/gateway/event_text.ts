@@ -51,9 +51,10 @@ export function readPage(page: string): PageText {
   return { ...rest, events: page.slice(begin + opening.length, end) };
 }
 
-/** Parses a WebSocket message, a page, or a line of a range for the client. */
+/** Parses a WebSocket message or batch, a page, or a line of a range for the client. */
 export function parseKeepingPayloads(json: string): unknown {
   if (json.startsWith('{"streamId"')) return readEnvelope(json);
+  if (json.startsWith("[")) return envelopesOf(json).map(parseKeepingPayloads);
   if (json.startsWith('{"@type":"ReplicationFrame"')) return JSON.parse(quotePayload(json, 2));
   if (json.startsWith('{"match"')) {
     // The messages are the only objects within the page of a pattern.
