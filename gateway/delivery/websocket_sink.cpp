@@ -23,7 +23,8 @@ bool websocket_sink::send_batches(
     if (to - from < batched_frames_min || bytes > (to - from) * batched_frame_bytes_max)
         return false;
     // The copy keeps the block, because the memory budget counts both until the block is released.
-    const auto copy = std::make_shared<std::pair<std::shared_ptr<const Block>, std::string>>(block, "");
+    const auto copy =
+        std::make_shared<std::pair<std::shared_ptr<const Block>, std::string>>(block, "");
     std::string& messages = copy->second;
     messages.reserve(bytes);
     std::string batch;

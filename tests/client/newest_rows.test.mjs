@@ -96,11 +96,19 @@ describe("a collection with last", () => {
     await writeKeys(gateway, "replaced", "ab");
     const client = connect(t, gateway);
     const keys = [];
-    const subscription = client.subscribe("replaced", { from: "latest", last: 1, gap: () => recreated.then(() => "latest"), onEvent: ({ key }) => keys.push(key) });
+    const subscription = client.subscribe("replaced", {
+      from: "latest",
+      last: 1,
+      gap: () => recreated.then(() => "latest"),
+      onEvent: ({ key }) => keys.push(key),
+    });
     await until(() => subscription.state === "live", "the first load");
 
     const recreated = call(gateway, "DELETE", at("replaced")).then(() =>
-      publishMany(gateway, [..."xyz"].map((key) => ({ streamId: "replaced", key, payload: 1 }))),
+      publishMany(
+        gateway,
+        [..."xyz"].map((key) => ({ streamId: "replaced", key, payload: 1 })),
+      ),
     );
 
     await until(() => keys.includes("z"), "the second load");

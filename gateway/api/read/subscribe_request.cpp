@@ -234,7 +234,8 @@ subscribe_request parse_read_options(const parameters& query, subscribe_request 
         if (option.is_start && ++starts > 1)
             throw problem(
                 kind::invalid_parameter,
-                "specify only one of `after`, `last`, `since`, `from` and `consumer`, or from=latest "
+                "specify only one of `after`, `last`, `since`, `from` and `consumer`, or "
+                "from=latest "
                 "with `last`"
             );
     }

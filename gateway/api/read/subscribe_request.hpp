@@ -36,7 +36,7 @@ struct subscribe_request {
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<store::offset_t> latest_through;
     std::optional<store::offset_t> newest_rows; // The `last` of from=latest.
-    std::optional<pattern_request> pattern; // Replaces `stream`.
+    std::optional<pattern_request> pattern;     // Replaces `stream`.
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
     read_kind kind = read_kind::live;

@@ -50,7 +50,8 @@ boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
 class table_pages {
 public:
     table_pages(hub& owner, const slice_request& wanted)
-        : hub_(owner), limits_(owner.limits()), from_(wanted.from.place), selection_(key_selection::of(wanted.view)) {}
+        : hub_(owner), limits_(owner.limits()), from_(wanted.from.place),
+          selection_(key_selection::of(wanted.view)) {}
 
     /// Returns the page of the first of the remaining streams.
     boost::asio::awaitable<store::event_page> next(std::span<const store::stream_info> remaining) {
@@ -92,7 +93,8 @@ private:
             .events_max = limits_.page_events_max,
             .bytes_max = limits_.page_bytes_max,
             .includes_kept = true,
-            .table_keys_max = selection_.keys.empty() ? limits_.small_table_keys() : filtered_table_keys,
+            .table_keys_max =
+                selection_.keys.empty() ? limits_.small_table_keys() : filtered_table_keys,
         };
     }
 

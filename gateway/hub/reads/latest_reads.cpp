@@ -40,7 +40,8 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
     request.table_keys_max = 0;
     const bool is_shared = wanted.keys.empty() && !is_conflated;
     for (;;) {
-        index_ptr found = wanted.keys.empty() ? recall(request, is_conflated, wanted.prefix) : nullptr;
+        index_ptr found =
+            wanted.keys.empty() ? recall(request, is_conflated, wanted.prefix) : nullptr;
         if (!found && is_shared) found = co_await shared_index(request, wanted.prefix);
         if (!found) {
             const read_queue::slot engine = co_await queue_.take_slot();
@@ -81,8 +82,9 @@ boost::asio::awaitable<store::latest_offsets> latest_reads::conflated_offsets(
     co_return store::latest_offsets{found->bounds, found->narrow(std::move(request)).offsets};
 }
 
-latest_reads::index_ptr
-latest_reads::recall(const store::read_request& request, bool is_conflated, std::string_view prefix) {
+latest_reads::index_ptr latest_reads::recall(
+    const store::read_request& request, bool is_conflated, std::string_view prefix
+) {
     const auto at = std::ranges::find_if(kept_, [&](const index_ptr& one) {
         return one->stream == request.stream && one->is_conflated == is_conflated &&
                one->key_prefix == prefix && one->can_serve(request);
@@ -144,10 +146,12 @@ latest_reads::extend_or_find(store::read_request request, std::string prefix) {
     co_return co_await find(*engine, request, false, std::move(wanted));
 }
 
-latest_reads::index_ptr latest_reads::find_extensible(const store::read_request& request, std::string_view prefix) const {
+latest_reads::index_ptr
+latest_reads::find_extensible(const store::read_request& request, std::string_view prefix) const {
     index_ptr newest;
     for (const index_ptr& one : kept_)
-        if (one->stream == request.stream && one->key_prefix == prefix && one->can_extend_to(request))
+        if (one->stream == request.stream && one->key_prefix == prefix &&
+            one->can_extend_to(request))
             if (!newest || one->through > newest->through) newest = one;
     return newest;
 }

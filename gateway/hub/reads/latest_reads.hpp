@@ -24,7 +24,8 @@ namespace streamld {
 /// Whether the store has declined a request with `table_keys_max`, because the table is too large.
 [[nodiscard]] bool is_declined(const store::read_request& request, const store::event_page& page);
 
-/// The keys that a reader needs: those of the list if it has any, and otherwise those with the prefix.
+/// The keys that a reader needs: those of the list if it has any, and otherwise those with the
+/// prefix.
 struct key_selection {
     std::vector<std::string> keys = {};
     std::string prefix = {};
@@ -81,8 +82,10 @@ private:
     );
     boost::asio::awaitable<index_ptr>
     shared_index(const store::read_request& request, const std::string& prefix);
-    boost::asio::awaitable<index_ptr> extend_or_find(store::read_request request, std::string prefix);
-    [[nodiscard]] index_ptr find_extensible(const store::read_request& request, std::string_view prefix = {}) const;
+    boost::asio::awaitable<index_ptr>
+    extend_or_find(store::read_request request, std::string prefix);
+    [[nodiscard]] index_ptr
+    find_extensible(const store::read_request& request, std::string_view prefix = {}) const;
     void enforce_memory_limit();
 
     read_queue& queue_;
@@ -90,7 +93,8 @@ private:
     std::size_t offsets_max_;
     std::list<index_ptr> kept_; // The one that was used last comes first.
     // By stream and key prefix.
-    single_flight<std::pair<std::string, std::string>, index_ptr> searches_{queue_.shard_turn(), queue_.jobs()};
+    single_flight<std::pair<std::string, std::string>, index_ptr> searches_{
+        queue_.shard_turn(), queue_.jobs()};
     row_cache rows_{queue_};
 };
 

@@ -31,8 +31,9 @@ struct row_search {
         const bool is_recent = depth <= recent_events_max && view.keys.empty();
         std::size_t recent = is_recent ? std::exchange(depth, depth * depth_growth) : 0;
         for (offset_t after = table.bounds.floor();; recent = 0) {
-            auto search =
-                owner.reads.latest().index_of(request_after(after), key_selection::of(&view), recent);
+            auto search = owner.reads.latest().index_of(
+                request_after(after), key_selection::of(&view), recent
+            );
             latest_reads::index_ptr index = co_await std::move(search);
             if (index->bounds.epoch != table.bounds.epoch) co_return nullptr;
             // The index of a huge table has only its oldest rows.

@@ -13,7 +13,8 @@ struct newest_rows {
 };
 
 /// Finds the newest `count` rows that match the view and are not deleted, as of
-/// `table.bounds.head`. Throws store::error, also if the whole search exceeds the timeout of a read.
+/// `table.bounds.head`. Throws store::error, also if the whole search exceeds the timeout of a
+/// read.
 boost::asio::awaitable<newest_rows>
 find_newest_rows(hub& owner, store::stream_info table, view_options view, std::size_t count);
 

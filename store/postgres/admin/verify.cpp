@@ -29,9 +29,9 @@ FROM pg_trigger AS t
 JOIN pg_class AS c ON c.oid = t.tgrelid
 WHERE c.relnamespace = to_regnamespace('streamld') AND t.tgenabled <> 'D')";
 
-// The next streams, each with the number of its readable events, and whether it has others after the
-// head. A page ends after a million events, so that the progress is reported. The view is the same in
-// both formats.
+// The next streams, each with the number of its readable events, and whether it has others after
+// the head. A page ends after a million events, so that the progress is reported. The view is the
+// same in both formats.
 constexpr const char* next_streams = R"(
 SELECT name, epoch, head, horizon,
     (SELECT count(*) FROM streamld.event WHERE stream_id = s.id AND sequence > s.horizon AND sequence <= s.head),

@@ -88,7 +88,8 @@ struct latest_search {
             ORDER BY key DESC, id DESC
             LIMIT 1)";
         // The byte FF is greater than all UTF-8.
-        std::string bound = request.resume_key.empty() ? request.key_prefix + "\xFF" : request.resume_key;
+        std::string bound =
+            request.resume_key.empty() ? request.key_prefix + "\xFF" : request.resume_key;
         std::string resume_key;
         std::size_t keys = 0;
         std::optional<std::int64_t> usual_cache;

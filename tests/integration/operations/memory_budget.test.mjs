@@ -264,11 +264,17 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     const gateway = await startInContainer(t);
     const picture = "x".repeat(300_000);
     for (let round = 0; round < 35; round += 1)
-      await publishMany(gateway, times(20, (i) => ({ streamId: `camera.${i}`, key: "picture", payload: { people: i, picture } })));
+      await publishMany(
+        gateway,
+        times(20, (i) => ({ streamId: `camera.${i}`, key: "picture", payload: { people: i, picture } })),
+      );
 
     const { series } = (await call(gateway, "GET", "/events/buckets?match=camera.*&key=picture&field=/people")).json;
 
-    assert.equal(series[0].buckets.reduce((sum, { count }) => sum + count, 0), 700);
+    assert.equal(
+      series[0].buckets.reduce((sum, { count }) => sum + count, 0),
+      700,
+    );
     await assertPeak(t, gateway, limit / 2);
   });
 

@@ -20,7 +20,10 @@ describe("from=latest with last", () => {
 
   async function publishAll(streamId, events) {
     for (let first = 0; first < events.length; first += 5000) {
-      const { status, text } = await publishMany(gateway, events.slice(first, first + 5000).map((event) => ({ streamId, ...event })));
+      const { status, text } = await publishMany(
+        gateway,
+        events.slice(first, first + 5000).map((event) => ({ streamId, ...event })),
+      );
       assert.ok(status < 300, text);
     }
   }
@@ -38,8 +41,14 @@ describe("from=latest with last", () => {
     await withSse(gateway, at("jobs", "/events?from=latest&last=2"), {}, (events) =>
       withWs(gateway, "?stream=jobs&from=latest&last=2", async (socket) => {
         await writeKeys(gateway, "jobs", "bA");
-        assert.deepEqual((await events.messages(4)).map(({ frame }) => frame.cursor), [...rows, 10, 11]);
-        assert.deepEqual((await socket.frames("jobs", 4)).map(({ cursor }) => cursor), [...rows, 10, 11]);
+        assert.deepEqual(
+          (await events.messages(4)).map(({ frame }) => frame.cursor),
+          [...rows, 10, 11],
+        );
+        assert.deepEqual(
+          (await socket.frames("jobs", 4)).map(({ cursor }) => cursor),
+          [...rows, 10, 11],
+        );
       }),
     );
   });
@@ -52,7 +61,10 @@ describe("from=latest with last", () => {
 
     const rest = await withSse(gateway, path, { headers: { "last-event-id": first.id } }, (events) => events.messages(3));
 
-    assert.deepEqual([first, ...rest].map(({ frame }) => frame.cursor), [2, 3, 4, 7]);
+    assert.deepEqual(
+      [first, ...rest].map(({ frame }) => frame.cursor),
+      [2, 3, 4, 7],
+    );
   });
 
   test("the rows equal those of a plain computation, with filters, deletions and compaction", async () => {
@@ -103,7 +115,11 @@ describe("from=latest with last", () => {
     }));
 
   test("a pattern, a snapshot and a third start option are refused", async () => {
-    for (const path of ["/events?match=j*&from=latest&last=1", at("jobs", "/events?from=snapshot&last=1"), at("jobs", "/events?from=latest&last=1&after=0")])
+    for (const path of [
+      "/events?match=j*&from=latest&last=1",
+      at("jobs", "/events?from=snapshot&last=1"),
+      at("jobs", "/events?from=latest&last=1&after=0"),
+    ])
       assertProblem(await call(gateway, "GET", path, { headers: { accept: "application/json" } }), 400, "invalid-parameter");
   });
 });

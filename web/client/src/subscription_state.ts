@@ -155,7 +155,8 @@ export function goOn(
   const { from, last } = progress.start;
   let start: Start = { from: "snapshot" };
   if (decision === "oldest") start = { after: oldestAvailable - 1, epoch };
-  else if (decision === "latest") start = { from: decision, ...(from && last !== undefined && { last }) };
+  else if (decision === "latest")
+    start = { from: decision, ...(from && last !== undefined && { last }) };
   else if (decision !== "recover") start = { after: decision.after, epoch };
   return {
     ...progress,

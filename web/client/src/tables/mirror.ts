@@ -65,8 +65,7 @@ export class Mirror<Row> {
   /** The newest sequence number received from each stream of a pattern. */
   readonly #cursors = new Map<string, number>();
   /** The subscription of a client of the application's own making lacks `catchUp`. */
-  #subscription: (Subscription<Row> | PatternSubscription<Row>) &
-    Partial<Pick<Reader, "catchUp">>;
+  #subscription: (Subscription<Row> | PatternSubscription<Row>) & Partial<Pick<Reader, "catchUp">>;
   #table = new TableRows<TimedRow<Row>>();
   /** What will replace the rows when it is whole. */
   #draft: TableRows<TimedRow<Row>> | undefined;

@@ -68,8 +68,9 @@ export class TableHandle<Row> {
     this.#open = () => new SharedTable(client, source, options);
     this.#tables = (tables.get(client) ?? new Map()) as Map<string, SharedTable<Row>>;
     // The order of keys and conditions does not matter.
-    this.#id = JSON.stringify([generationOf(client), source, viewOf(options), last], (name, value) =>
-      name === "key" || name === "where" ? [value].flat().sort() : value,
+    this.#id = JSON.stringify(
+      [generationOf(client), source, viewOf(options), last],
+      (name, value) => (name === "key" || name === "where" ? [value].flat().sort() : value),
     );
     this.#watcher = watcher;
     tables.set(client, this.#tables as Map<string, SharedTable<unknown>>);

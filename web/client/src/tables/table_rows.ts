@@ -36,7 +36,8 @@ export class TableRows<Row> {
     const oldest = this.shown.entries().next().value as [string, Row];
     this.shown.delete(oldest[0]);
     this.#older.set(...oldest);
-    if (this.#older.size > this.#limit) this.#older.delete(this.#older.keys().next().value as string);
+    if (this.#older.size > this.#limit)
+      this.#older.delete(this.#older.keys().next().value as string);
     return oldest;
   }
 
