@@ -70,13 +70,14 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     const meters = streamNames("meter", 1500);
     const report = (payload) => publishRounds(gateway, meters, 2, () => ({ payload }));
     await report("early");
-    const since = (await call(gateway, "GET", "/events?match=meter.*&last=1")).json.events[0].createdAtMs + 1;
+    const page = async (query) => (await call(gateway, "GET", `/events?match=meter.*&${query}`, { headers: { accept: "application/json" } })).json;
+    const since = (await page("last=1")).events[0].createdAtMs + 1;
     await until(() => Date.now() >= since, "the next millisecond");
     meters.reverse();
     await report("late");
     await sql("SELECT pg_stat_statements_reset()");
 
-    const { events } = (await call(gateway, "GET", `/events?match=meter.*&since=${since}&limit=1`)).json;
+    const { events } = await page(`since=${since}&limit=1`);
 
     assert.deepEqual([events[0].sequence, events[0].payload], [3, "late"]);
     const { calls } = await costOf("read_entries|RECURSIVE halves");

@@ -11,7 +11,7 @@ import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { publish, publishBatch } from "../../support/http.mjs";
 import { until } from "../../support/wait.mjs";
 
-const payloads = (count, bytes) => Array.from({ length: count }, (_, n) => `é${n}`.padEnd(n % 3 === 0 ? bytes : 0, "x"));
+const payloads = (count, bytes) => Array.from({ length: count }, (_, n) => ({ text: `é${n}`.padEnd(n % 3 === 0 ? bytes : 0, "x") }));
 
 /** Returns the texts of all messages, once the subscription has caught up. Later ones are added. */
 async function catchUp(t, gateway, request) {
