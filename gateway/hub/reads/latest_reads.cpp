@@ -48,9 +48,8 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
             found = co_await find(*engine, request, is_conflated, wanted);
         }
         store::read_request narrowed = found->narrow(request);
-        // The rows of different prefixes interleave, so their readers would wait for each other.
-        auto reading = is_shared && wanted.has_all() && !narrowed.offsets.empty()
-                           ? rows_.read(std::move(narrowed))
+        auto reading = is_shared && !narrowed.offsets.empty()
+                           ? rows_.read(std::move(narrowed), wanted.prefix)
                            : queue_.read(std::move(narrowed), read_lane::history);
         store::event_page page = co_await std::move(reading);
         if (page.bounds.epoch == found->bounds.epoch) co_return page;

@@ -59,12 +59,13 @@ struct row_cache::read_plan {
     std::vector<std::shared_ptr<const entry>> sources; // They own the texts of `cached`.
 };
 
-boost::asio::awaitable<store::event_page> row_cache::read(store::read_request request) {
+boost::asio::awaitable<store::event_page>
+row_cache::read(store::read_request request, std::string prefix) {
     read_plan plan = plan_read(request);
     fetched_rows page;
     for (int joins = 0; joins < cache_fill_joins_max && !plan.missing.offsets.empty(); ++joins) {
         const auto& missing = plan.missing.offsets;
-        const row_range range{request.stream, missing.front(), missing.back()};
+        const row_range range{request.stream, prefix, missing.front(), missing.back()};
         const bool is_own = !fetches_.is_running(range);
         auto fetching = fetches_.join_running(range, fetch(plan.missing));
         page = co_await std::move(fetching);

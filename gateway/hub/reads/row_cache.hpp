@@ -21,8 +21,9 @@ class row_cache {
 public:
     explicit row_cache(read_queue& queue) noexcept : queue_(queue) {}
 
-    /// As engine::read(), for a request from table_index::narrow() that has offsets.
-    boost::asio::awaitable<store::event_page> read(store::read_request request);
+    /// As engine::read(), for a request from table_index::narrow() that has offsets. The rows of
+    /// different key prefixes interleave, so only reads with the same prefix wait for each other.
+    boost::asio::awaitable<store::event_page> read(store::read_request request, std::string prefix);
 
     /// Drops the least recently used rows that exceed the new limit.
     void set_capacity(std::size_t bytes_max) noexcept;
@@ -37,11 +38,13 @@ private:
     /// Overlapping ranges are the same key, so the ranges of the running reads are disjoint.
     struct row_range {
         std::string stream;
+        std::string prefix;
         store::offset_t first = 0;
         store::offset_t last = 0;
 
         bool operator<(const row_range& other) const {
-            return std::tie(stream, last) < std::tie(other.stream, other.first);
+            return std::tie(stream, prefix, last) <
+                   std::tie(other.stream, other.prefix, other.first);
         }
     };
 

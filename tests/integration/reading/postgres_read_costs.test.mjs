@@ -116,12 +116,12 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.ok((await costOf(pageReads)).rows < 120);
   });
 
-  await t.test("a key prefix reads only its rows, and its pages share one search", async () => {
+  await t.test("a key prefix reads only its rows, and its pages and readers share one search", async () => {
     await sql("SELECT pg_stat_statements_reset()");
 
-    const rows = await readAll(gateway, "large", { query: "from=latest&key-prefix=30" });
+    for (const filter of ["", "&where==1"])
+      assert.equal((await readAll(gateway, "large", { query: `from=latest&key-prefix=30${filter}` })).length, 1111);
 
-    assert.equal(rows.length, 1111);
     assert.equal((await costOf(searches)).calls, 1);
     assert.ok((await costOf(pageReads)).rows < 1200);
   });
