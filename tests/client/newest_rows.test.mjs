@@ -13,7 +13,7 @@ import { sharedGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
 import { publishMany } from "../support/publish_many.mjs";
 import { generator } from "../support/random.mjs";
-import { writeKeys } from "../support/tables.mjs";
+import { compact, writeKeys } from "../support/tables.mjs";
 import { until } from "../support/wait.mjs";
 
 const gateway = sharedGateway();
@@ -113,6 +113,38 @@ describe("a collection with last", () => {
 
     await until(() => keys.includes("z"), "the second load");
     assert.deepEqual(keys, ["b", "z"]);
+  });
+
+  it("replaces a row that is deleted and compacted during the load", async (t) => {
+    await writeKeys(gateway, "overtaken", "abcdefgh");
+    let isOvertaken = false;
+    // A poll's first page has one row.
+    const fetchAfterCompaction = async (url, init) => {
+      if (`${url}`.includes("latestThrough") && !isOvertaken) {
+        isOvertaken = true;
+        await writeKeys(gateway, "overtaken", "H");
+        await compact(gateway, "overtaken");
+      }
+      return fetch(url, init);
+    };
+
+    await open(t, connect(t, gateway, { transport: "polling", fetch: fetchAfterCompaction }), "overtaken", { last: 3 }).shows("efg");
+  });
+
+  it("reports lost rows only while it has room for them", async (t) => {
+    await writeKeys(gateway, "trimmed", "abcdef");
+    await call(gateway, "DELETE", at("trimmed", "/events?through=2"));
+    const board = open(t, connect(t, gateway), "trimmed", { last: 2 });
+    const noticeAfter = async (changes, rows) => {
+      await writeKeys(gateway, "trimmed", changes);
+      await board.shows(rows);
+      return board.table.getSnapshot().incomplete;
+    };
+
+    assert.equal(await noticeAfter("", "ef"), undefined);
+    assert.equal(await noticeAfter("F", "de"), undefined);
+    assert.deepEqual(await noticeAfter("ED", "c"), ["rows-lost"]);
+    assert.equal(await noticeAfter("x", "cx"), undefined);
   });
 
   it("reports that a pattern cannot have it", async (t) => {

@@ -52,8 +52,6 @@ interface Waiter {
 const echoWaitMs = 250;
 
 export class Mirror<Row> {
-  /** What the load of `rows` has reported. A subscription that resumes the table does not repeat it. */
-  losses: Incomplete;
   readonly #client: CollectionClient;
   readonly #source: TableSource;
   readonly #view: View;
@@ -69,6 +67,13 @@ export class Mirror<Row> {
   #table = new TableRows<TimedRow<Row>>();
   /** What will replace the rows when it is whole. */
   #draft: TableRows<TimedRow<Row>> | undefined;
+  /** What the load of `rows` has reported. A subscription that resumes the table does not repeat it. */
+  #losses: Incomplete;
+  /**
+   * With `last`, the keys of the current load and of the changes during it. If compaction overtakes the load, a deleted
+   * row arrives only as a tombstone. Removals can make this count too high, so a load that only it has caused keeps none.
+   */
+  #loadedKeys: Set<string> | undefined;
   #isReplacingSubscription = false;
   #isClosed = false;
   #echoTimer: ReturnType<typeof setTimeout> | undefined;
@@ -93,6 +98,11 @@ export class Mirror<Row> {
   /** Always as the stream was at some number: while they are read anew, the old ones stay. */
   get rows(): ReadonlyMap<string, TimedRow<Row>> {
     return this.#table.shown;
+  }
+
+  /** Lost rows are older than all that remain, so they matter only if there is room for them. */
+  get losses(): Incomplete {
+    return this.#table.hasRoom ? this.#losses : undefined;
   }
 
   get state(): SubscriptionState {
@@ -193,21 +203,24 @@ export class Mirror<Row> {
     this.#startDraft();
   }
 
-  #startDraft(): void {
+  #startDraft(countsKeys = this.#last !== undefined): void {
     this.#draft = new TableRows(this.#last, this.#requested);
+    this.#loadedKeys = countsKeys ? new Set() : undefined;
     this.#cursors.clear();
     for (const waiter of this.#waiters) waiter.isCovered = true;
   }
 
   /** Loads the rows that replace deleted ones, and enough for the next deletions. */
   #refill(): void {
+    const { hasRoom, wasFull } = this.#table;
+    const mayHaveMore = wasFull || (this.#loadedKeys?.size ?? 0) >= (this.#requested ?? Infinity);
     // A listener may have closed the table.
-    if (!this.#table.needsLoad || this.#isClosed) return;
+    if (!hasRoom || !mayHaveMore || this.#isClosed) return;
     this.#isReplacingSubscription = true;
     this.#subscription.close();
     this.#isReplacingSubscription = false;
     this.#requested = 2 * (this.#last as number);
-    this.#startDraft();
+    this.#startDraft(wasFull);
     this.#subscription = this.#subscribe();
     this.#watcher.onState?.();
   }
@@ -235,12 +248,15 @@ export class Mirror<Row> {
     const table = this.#draft ?? this.#table;
     const before = table.shown.get(key)?.payload;
     const other = table.apply(key, deleted ? undefined : { payload, createdAtMs });
-    if (this.#draft) return;
+    if (this.#draft) {
+      this.#loadedKeys?.add(key);
+      return;
+    }
     const changes: Change<Row>[] = [{ key, before, after: table.shown.get(key)?.payload }];
-    if (other && other[0] !== key) {
-      const [key, { payload }] = other;
+    if (other && other.key !== key) {
+      const { payload } = other.row;
       changes.push({
-        key,
+        key: other.key,
         before: deleted ? undefined : payload,
         after: deleted ? payload : undefined,
       });
@@ -254,7 +270,7 @@ export class Mirror<Row> {
     if (!this.#draft) return;
     const [old, rows] = [this.rows, this.#draft.shown];
     this.#table = this.#draft;
-    this.losses = addLosses(undefined, this.#subscription);
+    this.#losses = addLosses(undefined, this.#subscription);
     this.#draft = undefined;
     const keys = [...new Set([...old.keys(), ...rows.keys()])];
     this.#watcher.onChanges(

@@ -1,13 +1,28 @@
 // The rows of a table, or those that changed last. It keeps as many older rows again, to replace deleted ones.
 
+/** A member of a circular list, in the order of the changes. */
+class Entry<Row> {
+  older: Entry<Row> = this;
+  newer: Entry<Row> = this;
+  readonly key: string;
+  readonly row: Row;
+
+  constructor(key: string, row: Row) {
+    this.key = key;
+    this.row = row;
+  }
+}
+
 export class TableRows<Row> {
-  /** With a limit, the row that changed last is the last entry. */
   readonly shown = new Map<string, Row>();
-  readonly #older = new Map<string, Row>();
+  /** True if the table has had as many rows as the load has asked for, so that it probably has more. */
+  wasFull = false;
   readonly #limit: number;
   readonly #requested: number;
-  /** False if the table is known to have no further rows. */
-  #mayHaveMore = false;
+  /** The shown and the older rows. It is empty without a limit. */
+  readonly #entries = new Map<string, Entry<Row>>();
+  readonly #end = new Entry("", undefined as Row);
+  #oldestShown = this.#end;
 
   /** `requested` is the number of rows that the load has asked for. */
   constructor(limit = Infinity, requested = limit) {
@@ -15,38 +30,47 @@ export class TableRows<Row> {
     this.#requested = requested;
   }
 
-  /** True if only another load can replace a deleted row. */
-  get needsLoad(): boolean {
-    return this.#mayHaveMore && this.shown.size < this.#limit;
+  get hasRoom(): boolean {
+    return this.shown.size < this.#limit;
   }
 
   /** Sets or deletes a row. Returns the other row that has left or entered `shown` in return, if there is one. */
-  apply(key: string, row: Row | undefined): [key: string, row: Row] | undefined {
-    const { shown } = this;
-    const older = this.#older;
-    if (!row || this.#limit < Infinity) shown.delete(key);
-    older.delete(key);
-    if (row) shown.set(key, row);
-    this.#mayHaveMore ||= shown.size + older.size >= this.#requested;
-    if (shown.size > this.#limit) return this.#hideOldest();
-    return shown.size < this.#limit && older.size > 0 ? this.#showOlder() : undefined;
+  apply(key: string, row: Row | undefined): Pick<Entry<Row>, "key" | "row"> | undefined {
+    if (row) this.shown.set(key, row);
+    else this.shown.delete(key);
+    if (this.#limit === Infinity) return undefined;
+    this.#unlink(key);
+    if (row) this.#append(new Entry(key, row));
+    this.wasFull ||= this.#entries.size >= this.#requested;
+    const oldest = this.#oldestShown;
+    if (this.shown.size > this.#limit) {
+      this.shown.delete(oldest.key);
+      this.#oldestShown = oldest.newer;
+      if (this.#entries.size > 2 * this.#limit) this.#unlink(this.#end.newer.key);
+      return oldest;
+    }
+    if (!this.hasRoom || oldest.older === this.#end) return undefined;
+    this.#oldestShown = oldest.older;
+    this.shown.set(oldest.older.key, oldest.older.row);
+    return oldest.older;
   }
 
-  #hideOldest(): [string, Row] {
-    const oldest = this.shown.entries().next().value as [string, Row];
-    this.shown.delete(oldest[0]);
-    this.#older.set(...oldest);
-    if (this.#older.size > this.#limit)
-      this.#older.delete(this.#older.keys().next().value as string);
-    return oldest;
+  #append(entry: Entry<Row>): void {
+    const end = this.#end;
+    entry.older = end.older;
+    entry.newer = end;
+    end.older.newer = entry;
+    end.older = entry;
+    this.#entries.set(entry.key, entry);
+    if (this.#oldestShown === end) this.#oldestShown = entry;
   }
 
-  #showOlder(): [string, Row] {
-    const next = [...this.#older].at(-1) as [string, Row];
-    const rows = [next, ...this.shown];
-    this.#older.delete(next[0]);
-    this.shown.clear();
-    for (const entry of rows) this.shown.set(...entry);
-    return next;
+  #unlink(key: string): void {
+    const entry = this.#entries.get(key);
+    if (!entry) return;
+    entry.older.newer = entry.newer;
+    entry.newer.older = entry.older;
+    this.#entries.delete(key);
+    if (this.#oldestShown === entry) this.#oldestShown = entry.newer;
   }
 }
