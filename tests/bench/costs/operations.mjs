@@ -137,6 +137,12 @@ async function capturedChanges(gateway, startCounting) {
   reader.close();
 }
 
+async function recentChart(gateway, startCounting) {
+  const { events } = (await get("/streams/inbox.0/events?last=5")(gateway)).json;
+  await startCounting();
+  await get(`/events/buckets?match=inbox.*&since=${events[0].createdAtMs}`)(gateway);
+}
+
 async function stalledCrowd(gateway) {
   const stall = async (n) => {
     const connection = await RawConnection.open(gateway.port);
@@ -197,6 +203,8 @@ export const operations = {
   "a table over SSE": { run: read("SSE", { stream: "table", from: "latest" }, rows) },
   "a table's missed changes over SSE": { run: read("SSE", { stream: "table", after: rows, latestThrough: rows }, rows) },
   "a page of a table": { run: get("/streams/table/events?from=latest&limit=1000") },
+  "a table's key prefix": { run: read("NDJSON", { stream: "table", from: "latest", keyPrefix: "19" }, 111) },
+  "a table's newest 50 rows over SSE": { run: read("SSE", { stream: "table", from: "latest", last: 50 }, 50) },
   "a pattern's table over SSE": { run: read("SSE", { match: "tenant.*", from: "latest" }, rows) },
   "a pattern's page": { run: get("/events?match=device.*&after=0&limit=1000") },
   "a pattern's download": { run: read("NDJSON", { match: "device.*", after: 0 }, fleet) },
@@ -204,5 +212,6 @@ export const operations = {
   "a pattern's last 500 over WebSocket": { run: read("WebSocket", { match: "device.*", last: 500 }, 500) },
   "a chart": { run: get("/streams/long/buckets?field=/load") },
   "a pattern's chart": { run: get("/events/buckets?match=device.*&field=/load&by=stream") },
+  "a chart of a fleet's recent events": { run: recentChart },
   "10 lists of streams": { run: repeat(10, () => get("/streams?prefix=inbox.")) },
 };
