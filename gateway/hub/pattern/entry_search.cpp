@@ -76,20 +76,14 @@ struct entry_search {
 
 } // namespace
 
-boost::asio::awaitable<std::int64_t> entry_before(
-    store::engine& log,
-    hub_limits limits,
-    journal_position end,
-    std::vector<sought_event> events,
-    bool is_near,
-    search_timer timer
-) {
+boost::asio::awaitable<std::int64_t>
+entry_before(store::engine& log, hub_limits limits, entry_request wanted, search_timer timer) {
     constexpr std::int64_t step_growth = 8;
-    const std::size_t scanned_max = std::max(limits.page_events_max, 2 * events.size());
-    std::int64_t step = is_near ? 2 * std::ssize(events) : end.place.entry;
+    const std::size_t scanned_max = std::max(limits.page_events_max, 2 * wanted.events.size());
+    std::int64_t step = wanted.is_near ? 2 * std::ssize(wanted.events) : wanted.end.place.entry;
     limits.page_events_max *= 2 * sought_pages_max;
-    entry_search search{log, limits, std::move(end), std::move(events), timer};
-    if (is_near) co_await search.probe(search.high);
+    entry_search search{log, limits, std::move(wanted.end), std::move(wanted.events), timer};
+    if (wanted.is_near) co_await search.probe(search.high);
     while (search.low < search.high) {
         if (search.entries_to_pass() <= scanned_max) co_await search.scan();
         if (search.low == search.high) break;

@@ -18,16 +18,15 @@ struct sought_event {
     store::offset_t older = 0; // The journal lacks the stream's entries that end before this event.
 };
 
-/// Returns the last entry, up to that of `end`, that precedes all the events. They must be of
-/// different streams, and sorted by name. With `is_near`, the search tries the entries just before
-/// `end` first. Throws store::error.
-boost::asio::awaitable<std::int64_t> entry_before(
-    store::engine& log,
-    hub_limits limits,
-    journal_position end,
-    std::vector<sought_event> events,
-    bool is_near,
-    search_timer timer
-);
+struct entry_request {
+    journal_position end;
+    std::vector<sought_event> events = {}; // Of different streams, and sorted by their names.
+    bool is_near = false;                  // Try the entries just before `end` first.
+};
+
+/// Returns the last entry, up to that of `wanted.end`, that precedes all the events. Throws
+/// store::error.
+boost::asio::awaitable<std::int64_t>
+entry_before(store::engine& log, hub_limits limits, entry_request wanted, search_timer timer);
 
 } // namespace streamld

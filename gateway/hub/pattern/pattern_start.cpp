@@ -92,19 +92,18 @@ struct moment_search {
         std::ranges::transform(streams, names.begin(), &store::stream_info::stream);
         const auto found =
             co_await log.find_moment_in_each(std::move(names), moment, read_deadline(limits));
-        std::vector<sought_event> events;
+        entry_request search{.end = wanted.from, .is_near = has_searched};
         for (std::size_t i = 0; i < streams.size(); ++i) {
             if (!found[i].bounds.exists) continue;
             store::position first{streams[i], found[i].offsets.front() - 1};
             const store::stream_bounds& bounds = first.info.bounds = found[i].bounds;
             if (notice.empty()) co_await add_losses(first);
             if (first.after < bounds.head)
-                events.push_back({streams[i].stream, first.after + 1, bounds.horizon});
+                search.events.push_back({streams[i].stream, first.after + 1, bounds.horizon});
         }
-        if (events.empty()) co_return;
-        const bool is_near = std::exchange(has_searched, true);
-        wanted.from.place.entry =
-            co_await entry_before(log, limits, wanted.from, std::move(events), is_near, timer);
+        if (search.events.empty()) co_return;
+        has_searched = true;
+        wanted.from.place.entry = co_await entry_before(log, limits, std::move(search), timer);
     }
 };
 

@@ -17,7 +17,7 @@ struct row_search {
     hub& owner;
     const store::stream_info& table;
     const view_options& view;
-    std::size_t depth; // The number of events that the next index passes.
+    std::size_t depth = 0; // The number of events that the next index passes.
     store::deadline_t deadline = read_deadline(owner.limits());
 
     [[nodiscard]] store::read_request request_after(offset_t after) const {
