@@ -176,9 +176,7 @@ void check_address(exchange& request) {
 bool is_turned_away(const exchange& request) {
     const bool is_reader =
         request.request().method == "GET" && request.path() != "/streamld/status";
-    const net::connection_gate& gate = request.shared.limits.gate;
-    // Another thread may have ended the shortage since the request was found to be surplus.
-    return gate.is_full() || (is_reader && gate.is_short_of_memory());
+    return is_reader || !request.is_short_of_memory;
 }
 
 void check_room(exchange& request) {

@@ -150,7 +150,11 @@ exchange begin_exchange(
 ) {
     exchange request{shard, http, info.local_address};
     // Other clients may have left since the connection was opened.
-    request.is_surplus = info.is_surplus && shard.shared.limits.gate.is_crowded();
+    // The reason is noted now, because the gate can change before the request is admitted.
+    const net::connection_gate& gate = shard.shared.limits.gate;
+    const bool is_full = info.is_surplus && gate.is_full();
+    request.is_short_of_memory = info.is_surplus && !is_full && gate.is_short_of_memory();
+    request.is_surplus = is_full || request.is_short_of_memory;
     if (request.is_surplus) http->turn_away();
     request.from = info.from;
     return request;

@@ -144,6 +144,16 @@ BOOST_AUTO_TEST_CASE(beyond_the_limit_of_connections_only_probes_are_answered) {
     BOOST_TEST(refusal_of(probe) == "");
 }
 
+BOOST_AUTO_TEST_CASE(a_shortage_of_memory_refuses_only_readers_even_if_it_has_just_ended) {
+    arrived_request publish("POST /streams/a/events");
+    arrived_request read("GET /streams/a/events");
+    publish.request.is_surplus = publish.request.is_short_of_memory = true;
+    read.request.is_surplus = read.request.is_short_of_memory = true;
+
+    BOOST_TEST(refusal_of(publish) == "");
+    BOOST_TEST(refusal_of(read) == "too-many-requests");
+}
+
 BOOST_AUTO_TEST_CASE(a_draining_gateway_takes_no_new_work_but_can_be_read) {
     arrived_request publish("POST /streams/a/events");
     arrived_request read("GET /streams/a/events");
