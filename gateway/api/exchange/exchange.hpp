@@ -37,7 +37,7 @@ struct exchange {
     bool is_surplus = false; // Of a connection beyond --max-connections.
     // A shortage of memory is the only reason for `is_surplus`.
     bool is_short_of_memory = false;
-    net::peer from = {}; // Who has connected; client() is who asks.
+    net::peer from = {}; // The direct peer, which can be a proxy; see client().
     path_names names = {};
     // What Accept prefers of the forms that the row offers. Empty: there is no choice, or none of
     // them is acceptable.

@@ -95,7 +95,7 @@ export class Mirror<Row> {
     this.#subscription = this.#subscribe();
   }
 
-  /** Always as the stream was at some number: while they are read anew, the old ones stay. */
+  /** The rows as of one sequence number. During a reload, these are still the previous rows. */
   get rows(): ReadonlyMap<string, TimedRow<Row>> {
     return this.#table.shown;
   }
