@@ -232,8 +232,6 @@ void fit_caches(const given_values& given, config& to) {
         (total - hub.summary_bytes_max) / 4 / to.shards, tail_bytes_min, hub.tail_bytes_max
     );
     hub.row_bytes_max = std::min(hub.row_bytes_max, hub.tail_bytes_max);
-    hub.readers_ahead_max =
-        std::clamp<long>(static_cast<long>(hub.tail_bytes_max >> 22), 1, hub.readers_ahead_max);
 }
 
 config_result interpret(const source_result& given) {

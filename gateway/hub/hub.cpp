@@ -22,7 +22,6 @@ void hub::expire_caches(std::chrono::steady_clock::time_point now) noexcept {
     constexpr std::chrono::seconds interval{4};
     allowance.expire(now);
     reads.expire_read_ahead();
-    if (feeds_ != nullptr) feeds_->expire_read_ahead(now);
     if (now < next_expiry_) return;
     next_expiry_ = now + interval;
     tail_cache.expire();

@@ -21,7 +21,6 @@ class feed_owner {
 public:
     virtual ~feed_owner() = default;
     virtual void notify_all() noexcept = 0;
-    virtual void expire_read_ahead(std::chrono::steady_clock::time_point now) noexcept = 0;
     virtual void close() = 0;
 };
 
@@ -68,7 +67,7 @@ public:
     frame_cache tail_cache{limits_.tail_bytes_max, &probes_.tail_bytes};
     frame_cache feed_cache{limits_.feed_bytes_max()};
     row_numbers rows{limits_.row_bytes_max};
-    page_allowance allowance{limits_};
+    history_allowance allowance{limits_};
     read_queue queue;
     shared_reads reads{queue, allowance, limits_};
     tail_registry tails;

@@ -18,7 +18,7 @@ class memory_budget;
 /// How much of a page a subscriber wants to read.
 struct read_scale {
     unsigned halvings = 0;   // The read then fits into one batch; see batch_size.
-    bool may_buffer = false; // A whole page is better, if the page_allowance has room for it.
+    bool may_buffer = false; // A whole page is better, if the history_allowance has room.
 
     [[nodiscard]] constexpr std::size_t of(std::size_t whole) const noexcept {
         return ((whole - 1) >> halvings) + 1;
@@ -42,8 +42,7 @@ struct hub_limits {
     std::chrono::milliseconds outage_patience{60'000};
     std::size_t reads_max = 64;                            // Reads under way; more wait their turn.
     std::size_t backlog_pages_max = 8;                     // See pattern/payload_demand.
-    long readers_ahead_max = 4;                            // See reads/read_ahead.
-    std::size_t buffered_bytes_max = std::size_t{4} << 20; // See reads/page_allowance.
+    std::size_t history_bytes_max = std::size_t{32} << 20; // See reads/history_allowance.
     // The keys that all filters together remember for removals.
     std::size_t row_bytes_max = std::size_t{8} << 20;
     std::size_t summary_bytes_max = std::size_t{32} << 20; // For buckets; all shards share it.

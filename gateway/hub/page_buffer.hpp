@@ -1,9 +1,9 @@
 #pragma once
 // Divides a subscriber's page of history into batches, so that a read of the store can be larger
 // than a write to the socket. Each batch is a copy, and the page belongs to the shard's
-// page_allowance, so a subscriber that stalls is left with its last batch. Single thread.
+// history_allowance, so a subscriber that stalls is left with its last batch. Single thread.
 
-#include "hub/reads/page_allowance.hpp"
+#include "hub/reads/history_allowance.hpp"
 
 #include <optional>
 
@@ -17,14 +17,15 @@ public:
 
     /// Returns the first batch of `page`, and buffers the rest. Without room, the rest must be read
     /// again. Readers that share a page also share its cost, so a crowd gets it in one batch.
-    [[nodiscard]] Page
-    first_batch(const Page& page, read_scale wanted, std::size_t bytes_max, page_allowance& room) {
+    [[nodiscard]] Page first_batch(
+        const Page& page, read_scale wanted, std::size_t bytes_max, history_allowance& room
+    ) {
         if (wanted.halvings == 0 || !page.is_whole || !page.block) return page;
         const std::size_t count = page.block->size();
         if (count < 2 || page.block->bytes(0, count).size() <= bytes_max * page.readers)
             return page;
         const auto rest = std::make_shared<remainder>(remainder{page});
-        share_ = room.hold(rest, page.block->memory());
+        share_ = room.hold_page(rest, page.block->memory());
         return cut(*rest, bytes_max);
     }
 
@@ -32,7 +33,7 @@ public:
     /// unless `cursor` is the end of the previous batch.
     [[nodiscard]] std::optional<Page> next_batch(const position& cursor, std::size_t bytes_max) {
         if (!share_) return std::nullopt;
-        const auto rest = std::static_pointer_cast<remainder>(share_->page);
+        const auto rest = share_->content<remainder>();
         if (rest && rest->after == cursor) return cut(*rest, bytes_max);
         has_expired_ |= !rest;
         clear();
@@ -68,7 +69,7 @@ private:
         return batch;
     }
 
-    std::unique_ptr<page_allowance::share> share_;
+    std::unique_ptr<history_allowance::share> share_;
     bool has_expired_ = false;
 };
 

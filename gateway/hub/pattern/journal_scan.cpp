@@ -24,48 +24,30 @@ constexpr std::size_t assumed_event_bytes = 256;
 
 } // namespace
 
-template <class Result>
-awaitable<void> journal_scan::background_read<Result>::run(
-    std::shared_ptr<journal_scan> /*owner*/, awaitable<Result> work
-) {
-    try {
-        result = co_await std::move(work);
-    } catch (...) {
-        fault = std::current_exception();
-    }
-    done.notify();
-}
-
-template <class Result>
-awaitable<Result> journal_scan::background_read<Result>::take() {
-    co_await done.wait();
-    is_started = false;
-    if (fault) std::rethrow_exception(fault);
-    co_return std::move(*result);
-}
-
-template <class Result>
-void journal_scan::start(background_read<Result>& job, awaitable<Result> work) {
-    job.is_started = true;
-    hub_.queue.jobs().spawn("scan the journal", job.run(shared_from_this(), std::move(work)));
-}
-
-journal_scan::journal_scan(hub& owner, slice_allowance& allowance, slice_request wanted)
-    : hub_(owner), allowance_(allowance), wanted_(std::move(wanted)),
+journal_scan::journal_scan(hub& owner, slice_request wanted)
+    : hub_(owner), wanted_(std::move(wanted)),
       entries_max_(scan_pages_min * owner.limits().page_events_max), length_(entries_max_) {
     wanted_.event_bytes = assumed_event_bytes;
+}
+
+void journal_scan::start_plan() {
+    if (!next_plan_.is_started()) next_plan_.start(hub_.queue, read_plan(), shared_from_this());
+}
+
+void journal_scan::start_slice() {
+    if (!next_slice_.is_started()) next_slice_.start(hub_.queue, read_events(), shared_from_this());
 }
 
 awaitable<journal_scan::page> journal_scan::read() {
     if (taken_ == slice_.entries.size()) {
         slice_ = {};
         taken_ = 0;
-        if (!next_slice_.is_started) start(next_slice_, read_events());
+        start_slice();
         slice_ = co_await next_slice_.take();
         const bool has_more = slice_.verdict == store::verdict::resolvable &&
                               slice_.scanned < journal_place{wanted_.through};
         if (has_more && is_long() && wanted_.event_bytes <= hub_.limits().page_bytes_max)
-            start(next_slice_, read_events());
+            start_slice();
     }
     co_return take_page();
 }
@@ -102,22 +84,21 @@ awaitable<scan_plan> journal_scan::read_plan() {
     scan_plan plan(state, std::move(entries));
     wanted_.from.place = plan.end();
     const std::size_t page_events = hub_.limits().page_events_max;
-    entries_max_ = is_slow(began) ? std::max(limits.page_events_max / 2, page_events)
-                                  : std::clamp(
-                                        scan_stream_events * plan.stream_count(),
-                                        2 * scan_pages_min * page_events,
-                                        scan_pages_max * page_events
-                                    );
+    entries_max_ = hub_.queue.is_slow(began) ? std::max(limits.page_events_max / 2, page_events)
+                                             : std::clamp(
+                                                   scan_stream_events * plan.stream_count(),
+                                                   2 * scan_pages_min * page_events,
+                                                   scan_pages_max * page_events
+                                               );
     co_return plan;
 }
 
 awaitable<scan_slice> journal_scan::read_events() {
     if (!plan_ || plan_->is_finished()) {
-        if (!next_plan_.is_started) start(next_plan_, read_plan());
+        start_plan();
         plan_ = co_await next_plan_.take();
     }
-    if (is_long() && !next_plan_.is_started && plan_->end() < journal_place{wanted_.through})
-        start(next_plan_, read_plan());
+    if (is_long() && plan_->end() < journal_place{wanted_.through}) start_plan();
     const auto began = clock::now();
     const hub_limits& limits = hub_.limits();
     store::read_request model{.events_max = std::min(entries_max_, reserve_events())};
@@ -134,7 +115,7 @@ awaitable<scan_slice> journal_scan::read_events() {
     }
     scan_slice slice = plan_->join(std::move(pages), limits);
     // Halving keeps the events that are read in vain to a constant share.
-    length_ = slice.is_short || is_slow(began)
+    length_ = slice.is_short || hub_.queue.is_slow(began)
                   ? length / 2 + 1
                   : std::min(length * scan_pages_min, keyed_length_max);
     measure(slice);
@@ -147,10 +128,11 @@ std::size_t journal_scan::reserve_events() {
     const hub_limits& limits = hub_.limits();
     const std::size_t each =
         bytes_per_entry + 2 * (bytes_per_event + overhead_bytes_ + wanted_.event_bytes);
-    const std::size_t room = (allowance_.free_bytes() + share_.bytes()) * 3 / 4;
+    const std::size_t room =
+        (hub_.allowance.free_bytes(history_use::pattern) + share_.bytes()) * 3 / 4;
     const std::size_t events =
         std::max(std::min(room / each, entries_max_), events_per_page(limits, wanted_.event_bytes));
-    share_.set(events * each);
+    share_.resize(events * each);
     return events;
 }
 
@@ -162,7 +144,7 @@ void journal_scan::measure(const scan_slice& slice) {
         for (const store::event_view& event : stream.page.events)
             bytes += stored_bytes(event);
     }
-    share_.set(std::max(share_.bytes(), bytes));
+    share_.resize(std::max(share_.bytes(), bytes));
     // A read by key spreads its few events over all the entries that it has passed.
     const bool has_key = !wanted_.key.empty();
     if (has_key) events = std::max(events, slice.entries.size());
@@ -175,11 +157,6 @@ void journal_scan::measure(const scan_slice& slice) {
 /// Reading ahead would waste that much for each of them.
 bool journal_scan::is_long() const noexcept {
     return pages_taken_ >= scan_pages_min;
-}
-
-/// True if a longer read could time out.
-bool journal_scan::is_slow(clock::time_point began) const {
-    return clock::now() - began > hub_.limits().read_timeout / 8;
 }
 
 } // namespace streamld

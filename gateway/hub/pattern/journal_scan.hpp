@@ -8,7 +8,7 @@
 
 #include "hub/hub.hpp"
 #include "hub/pattern/scan_plan.hpp"
-#include "hub/pattern/slice_allowance.hpp"
+#include "hub/reads/prefetch.hpp"
 
 #include <memory>
 #include <optional>
@@ -24,45 +24,30 @@ public:
         scanned_page content; // Valid until the next call.
     };
 
-    journal_scan(hub& owner, slice_allowance& allowance, slice_request wanted);
+    journal_scan(hub& owner, slice_request wanted);
 
     /// Throws store::error. The scan cannot continue after that.
     boost::asio::awaitable<page> read();
 
 private:
-    /// A read that runs while its caller does other work.
-    template <class Result>
-    struct background_read {
-        wakeup done;
-        bool is_started = false;
-        std::optional<Result> result = {};
-        std::exception_ptr fault = {};
-
-        boost::asio::awaitable<void>
-        run(std::shared_ptr<journal_scan> owner, boost::asio::awaitable<Result> work);
-        boost::asio::awaitable<Result> take();
-    };
-
-    template <class Result>
-    void start(background_read<Result>& job, boost::asio::awaitable<Result> work);
+    void start_plan();
+    void start_slice();
     boost::asio::awaitable<scan_plan> read_plan();
     boost::asio::awaitable<scan_slice> read_events();
     [[nodiscard]] std::size_t reserve_events();
     void measure(const scan_slice& slice);
     [[nodiscard]] bool is_long() const noexcept;
-    [[nodiscard]] bool is_slow(std::chrono::steady_clock::time_point began) const;
     [[nodiscard]] page take_page();
 
     hub& hub_;
-    slice_allowance& allowance_;
-    slice_allowance::share share_{allowance_};
+    history_allowance::share share_{hub_.allowance, history_use::pattern};
     slice_request wanted_; // `from` is the end of the newest plan.
     std::optional<scan_plan> plan_;
-    background_read<scan_plan> next_plan_{wakeup(hub_.shard_turn())};
+    prefetch<scan_plan> next_plan_;
     scan_slice slice_;
     std::size_t taken_ = 0; // Entries of slice_.
     std::size_t pages_taken_ = 0;
-    background_read<scan_slice> next_slice_{wakeup(hub_.shard_turn())};
+    prefetch<scan_slice> next_slice_;
     std::size_t entries_max_;        // For the next plan.
     std::size_t length_;             // Of the next slice, in sequence numbers.
     std::size_t overhead_bytes_ = 0; // For each event of the last slice, that of its streams.

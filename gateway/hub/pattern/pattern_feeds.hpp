@@ -62,10 +62,6 @@ public:
 
     void notify_all() noexcept override;
 
-    void expire_read_ahead(std::chrono::steady_clock::time_point now) noexcept override {
-        reads_.expire_read_ahead(now);
-    }
-
     void close() override { follower_.remove_shard(shard_); }
 
 private:

@@ -133,7 +133,7 @@ boost::asio::awaitable<pattern_reads::slice_ptr>
 pattern_reads::read_page(feed_ptr feed, slice_request wanted, slice_key key, read_scale scale) {
     const read_queue::slot engine = co_await hub_.queue.take_slot();
     hub_limits remaining = hub_.queue.limits_for(engine);
-    const auto room = hub_.allowance.reserve(scale);
+    const auto room = hub_.allowance.reserve_page(scale);
     for (std::size_t* const size : {&remaining.page_events_max, &remaining.page_bytes_max})
         if (!room) *size = scale.of(*size);
     auto reading = feed->timer
@@ -151,14 +151,17 @@ boost::asio::awaitable<feed_page> pattern_reads::read_ahead(
     journal_position from,
     std::int64_t through,
     name_set_ptr granted,
-    slice_read_ahead::cursor& reader
+    std::unique_ptr<slice_read_ahead>& reader
 ) {
     // A page that is already in memory must not keep the shard from its other clients.
     co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
     slice_request wanted = request_for(feed->key, from, granted);
     wanted.through = through;
     wanted.event_bytes = feed->event_bytes;
-    std::optional<journal_slice> slice = co_await ahead_.read(reader, std::move(wanted));
+    if (!reader || reader->position() != from.place)
+        reader = std::make_unique<slice_read_ahead>(hub_);
+    std::optional<journal_slice> slice = co_await reader->read(std::move(wanted));
+    if (reader->is_idle()) reader.reset();
     const catch_up_options alone;
     if (!slice) co_return co_await catch_up(feed, from, granted, alone);
     shared_slice page(std::move(from), std::move(*slice), hub_.limits());
@@ -170,7 +173,7 @@ std::shared_ptr<journal_scan> pattern_reads::scan(
 ) {
     slice_request wanted = request_for(feed->key, std::move(from), granted);
     wanted.through = through;
-    return std::make_shared<journal_scan>(hub_, allowance_, std::move(wanted));
+    return std::make_shared<journal_scan>(hub_, std::move(wanted));
 }
 
 boost::asio::awaitable<feed_page>

@@ -78,7 +78,7 @@ public:
         journal_position from,
         std::int64_t through,
         name_set_ptr granted,
-        slice_read_ahead::cursor& reader
+        std::unique_ptr<slice_read_ahead>& reader
     );
 
     /// For a range in framing::scanned.
@@ -94,10 +94,6 @@ public:
     boost::asio::awaitable<feed_page>
     load_table(feed_ptr feed, journal_position from, name_set_ptr granted);
 
-    void expire_read_ahead(std::chrono::steady_clock::time_point now) noexcept {
-        ahead_.expire(now);
-    }
-
 private:
     class shared_slice;
     using slice_ptr = std::shared_ptr<shared_slice>;
@@ -111,8 +107,6 @@ private:
     hub& hub_;
     pattern_feeds& feeds_;
     single_flight<slice_key, slice_ptr> slices_{hub_.shard_turn(), hub_.queue.jobs()};
-    slice_allowance allowance_{hub_.limits().memory};
-    slice_read_ahead ahead_{hub_, allowance_};
 };
 
 } // namespace streamld

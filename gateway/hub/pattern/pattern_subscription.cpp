@@ -117,7 +117,7 @@ bool pattern_subscription::is_in_step() const noexcept {
 
 /// A connection must first show that it keeps up.
 boost::asio::awaitable<feed_page>
-pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale scale) {
+pattern_subscription::read_page(std::unique_ptr<slice_read_ahead>& slices, read_scale scale) {
     pattern_reads& reads = feeds_.reads();
     if (cursor_.place().table_stream) return reads.load_table(feed_, cursor_.position(), granted_);
     const bool is_fast = may_read_ahead_ && scale.halvings == 0 && sink_.output().is_streamed;
@@ -130,7 +130,7 @@ pattern_subscription::read_page(slice_read_ahead::cursor& slices, read_scale sca
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
     // They are kept only if this step delivers a whole page from them.
-    slice_read_ahead::cursor slices = std::exchange(slices_, nullptr);
+    std::unique_ptr<slice_read_ahead> slices = std::exchange(slices_, nullptr);
     if (cursor_.needs_gap_check()) co_return co_await check_late_gaps();
     cursor_.leave_feed();
     if (feed_->key.format.how == framing::scanned) co_return co_await send_scanned();

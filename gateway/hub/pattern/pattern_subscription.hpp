@@ -64,7 +64,8 @@ private:
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
     boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
-    boost::asio::awaitable<feed_page> read_page(slice_read_ahead::cursor& slices, read_scale scale);
+    boost::asio::awaitable<feed_page>
+    read_page(std::unique_ptr<slice_read_ahead>& slices, read_scale scale);
     boost::asio::awaitable<std::optional<read_signal>> send_scanned();
     bool send_page(const feed_page& page);
     [[nodiscard]] bool is_in_step() const noexcept;
@@ -84,7 +85,7 @@ private:
     const bool only_loads_table_ =
         cursor_.place().table_stream && cursor_.place().entry == cursor_.head().entry;
     bool may_read_ahead_ = false;
-    slice_read_ahead::cursor slices_;
+    std::unique_ptr<slice_read_ahead> slices_;
     page_buffer<feed_page> buffer_;
     std::shared_ptr<journal_scan> scan_;
     std::int64_t scan_end_ = cursor_.head().entry;

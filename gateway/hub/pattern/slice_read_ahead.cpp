@@ -24,27 +24,16 @@ std::size_t memory_of(const journal_slice& slice) noexcept {
     return bytes;
 }
 
-} // namespace
-
-struct slice_read_ahead::fetch {
-    fetch(hub& owner, slice_allowance& allowance, journal_place from)
-        : done(owner.shard_turn()), position(std::move(from)), share(allowance) {}
-
+struct long_slice {
     journal_slice take_page(const hub_limits& limits);
 
-    wakeup done;
-    journal_place position;       // The pieces after `taken` follow it.
-    slice_allowance::share share; // Empty after the expiry.
     journal_slice slice;
-    std::size_t taken = 0;
-    std::exception_ptr fault;
-    store::deadline_t expires_at = store::deadline_t::max();
-    bool was_slow = false;
-    bool is_received = false;
-    cursor next;
+    bool was_slow = false; // A longer read could time out.
+    std::size_t taken = 0; // The number of pieces that earlier pages had.
 };
 
-journal_slice slice_read_ahead::fetch::take_page(const hub_limits& limits) {
+journal_slice long_slice::take_page(const hub_limits& limits) {
+    journal_place position;
     journal_slice page{.verdict = slice.verdict, .head = slice.head};
     page.is_outdated = slice.is_outdated;
     page.pieces.reserve(std::min(slice.pieces.size() - taken, limits.page_events_max));
@@ -74,74 +63,68 @@ journal_slice slice_read_ahead::fetch::take_page(const hub_limits& limits) {
     return page;
 }
 
-boost::asio::awaitable<std::optional<journal_slice>>
-slice_read_ahead::read(cursor& reader, slice_request wanted) {
-    cursor job = std::exchange(reader, nullptr);
-    if (job && (job->share.bytes() == 0 || job->position != wanted.from.place)) job.reset();
-    if (!job) job = start(wanted, slice_pages_min);
-    if (!job) co_return std::nullopt;
-    const bool is_new = !std::exchange(job->is_received, true);
-    if (is_new) co_await job->done.wait();
-    if (job->fault) std::rethrow_exception(job->fault);
-    if (job->share.bytes() == 0) co_return std::nullopt;
-    if (is_new) job->expires_at = std::chrono::steady_clock::now() + slice_lifetime;
+/// Returns `share` as the owner of a long_slice.
+boost::asio::awaitable<std::unique_ptr<history_allowance::share>> read_long_slice(
+    read_queue& queue,
+    std::unique_ptr<history_allowance::share> share,
+    slice_request wanted,
+    std::size_t pages
+) {
+    const auto began = std::chrono::steady_clock::now();
+    const read_queue::slot engine = co_await queue.take_slot();
+    hub_limits limits = queue.limits_for(engine);
+    limits.page_events_max *= pages;
+    limits.page_bytes_max *= pages;
+    journal_slice slice = co_await read_slice(*engine, limits, std::move(wanted));
+    share->resize(std::max(share->bytes(), memory_of(slice)));
+    const auto read = std::make_shared<long_slice>(std::move(slice), queue.is_slow(began));
+    share->keep(read, slice_lifetime);
+    co_return share;
+}
 
-    const journal_slice& slice = job->slice;
+} // namespace
+
+boost::asio::awaitable<std::optional<journal_slice>> slice_read_ahead::read(slice_request wanted) {
+    if (is_idle()) start(wanted, slice_pages_min);
+    if (is_idle()) co_return std::nullopt;
+    const bool is_new = !current_;
+    if (is_new) current_ = co_await next_.take();
+    const auto held = current_->content<long_slice>();
+    if (!held) {
+        current_.reset();
+        next_ = {};
+        co_return std::nullopt;
+    }
+    if (is_new) current_->keep(held, slice_lifetime);
+
+    const journal_slice& slice = held->slice;
     const journal_place end{std::min(wanted.through, slice.head)};
     if (is_new && slice.verdict == store::verdict::resolvable && slice.scanned < end) {
         wanted.from.place = slice.scanned;
         wanted.event_bytes = slice.mean_event_bytes();
-        const std::size_t events = job->was_slow ? 0 : events_per_stream * slice.reads;
+        const std::size_t events = held->was_slow ? 0 : events_per_stream * slice.reads;
         const std::size_t pages = events / events_per_page(hub_.limits(), wanted);
-        job->next = start(std::move(wanted), std::clamp(pages, slice_pages_min, slice_pages_max));
+        start(std::move(wanted), std::clamp(pages, slice_pages_min, slice_pages_max));
     }
-    journal_slice page = job->take_page(hub_.limits());
-    reader = page.is_continued ? job : std::move(job->next);
+    journal_slice page = held->take_page(hub_.limits());
+    position_ = page.scanned;
+    if (!page.is_continued) current_.reset();
     co_return page;
 }
 
 /// A slice takes at most half of what is free.
-slice_read_ahead::cursor slice_read_ahead::start(slice_request wanted, std::size_t pages) {
+void slice_read_ahead::start(slice_request wanted, std::size_t pages) {
     const hub_limits& limits = hub_.limits();
-    std::erase_if(fetches_, [](const std::weak_ptr<fetch>& each) { return each.expired(); });
     const std::size_t page_bytes =
         limits.page_bytes_max + limits.page_events_max * slice_bytes_per_event;
-    pages = std::min(pages, allowance_.free_bytes() / 2 / page_bytes);
-    if (pages < 2 || wanted.event_bytes > limits.page_bytes_max) return nullptr;
-    auto job = std::make_shared<fetch>(hub_, allowance_, wanted.from.place);
-    job->share.set(pages * page_bytes);
-    fetches_.push_back(job);
-    hub_.queue.jobs().spawn("read a slice ahead", run(job, std::move(wanted), pages));
-    return job;
-}
-
-boost::asio::awaitable<void>
-slice_read_ahead::run(cursor job, slice_request wanted, std::size_t pages) {
-    const auto began = std::chrono::steady_clock::now();
-    try {
-        const read_queue::slot engine = co_await hub_.queue.take_slot();
-        hub_limits limits = hub_.queue.limits_for(engine);
-        limits.page_events_max *= pages;
-        limits.page_bytes_max *= pages;
-        job->slice = co_await read_slice(*engine, limits, std::move(wanted));
-        job->share.set(std::max(job->share.bytes(), memory_of(job->slice)));
-    } catch (...) {
-        job->fault = std::current_exception();
-    }
-    const auto now = std::chrono::steady_clock::now();
-    job->was_slow = now - began > hub_.limits().read_timeout / 8; // A longer one could time out.
-    job->expires_at = now + slice_lifetime;
-    job->done.notify();
-}
-
-void slice_read_ahead::expire(std::chrono::steady_clock::time_point now) noexcept {
-    std::erase_if(fetches_, [now](const std::weak_ptr<fetch>& each) {
-        const cursor job = each.lock();
-        if (!job || now < job->expires_at) return !job;
-        job->slice = {};
-        job->share.set(0);
-        return true;
-    });
+    pages = std::min(pages, hub_.allowance.free_bytes(history_use::pattern) / 2 / page_bytes);
+    if (pages < 2 || wanted.event_bytes > limits.page_bytes_max) return;
+    auto share = std::make_unique<history_allowance::share>(
+        hub_.allowance, history_use::pattern, pages * page_bytes
+    );
+    next_.start(
+        hub_.queue, read_long_slice(hub_.queue, std::move(share), std::move(wanted), pages)
+    );
 }
 
 } // namespace streamld

@@ -11,8 +11,7 @@ using boost::asio::awaitable;
 
 constexpr std::chrono::milliseconds read_ahead_pause_max{50};
 constexpr std::size_t tracked_scans_max = 64;
-// Each reader with a permit can have two calls of this many pages.
-constexpr std::size_t pages_ahead_max = 8;
+constexpr std::size_t pages_ahead_max = 8; // In one call.
 
 /// Removes one page from the front of `unread`.
 history_page take_page(history_page& unread, const store::read_request& request) {
@@ -38,15 +37,6 @@ history_page whole_page(store::event_page read) {
     return {source, source->events, source->scanned};
 }
 
-struct read_ahead::fetch {
-    fetch(turn& owner, std::shared_ptr<void> counted) : done(owner), permit(std::move(counted)) {}
-
-    wakeup done;
-    std::shared_ptr<void> permit; // The call also counts after its reader has left.
-    history_page page;
-    std::exception_ptr fault;
-};
-
 awaitable<history_page> read_ahead::read(store::read_request request) {
     expire();
     const std::uint64_t generation = generation_;
@@ -58,15 +48,14 @@ awaitable<history_page> read_ahead::read(store::read_request request) {
     if (known != scans_.end()) {
         reader = std::move(*known);
         scans_.erase(known);
-        if (!reader.permit && permits_.use_count() <= readers_max_)
-            reader.permit = std::make_shared<std::shared_ptr<int>>(permits_);
+        if (!reader.share) reserve(reader);
     }
     if (reader.unread.events.empty()) co_await refill(reader, request);
 
     history_page page = take_page(reader.unread, request);
     const store::offset_t end = std::min(request.through, page.source->bounds.head);
     if (page.events.empty() || page.scanned >= end || generation != generation_) co_return page;
-    if (reader.permit && !reader.next && reader.unread.scanned < end) {
+    if (reader.share && !reader.next.is_started() && reader.unread.scanned < end) {
         request.after = reader.unread.scanned;
         request.through = end;
         // The store is fastest if the number of events limits a call, and not their bytes.
@@ -82,36 +71,36 @@ awaitable<history_page> read_ahead::read(store::read_request request) {
     co_return page;
 }
 
+/// A reader holds two calls, and takes at most half of what is free.
+void read_ahead::reserve(scan& reader) {
+    const std::size_t room = allowance_.free_bytes(history_use::stream) / 2;
+    reader.pages_max = std::min(room / (2 * page_bytes_), pages_ahead_max);
+    if (reader.pages_max < 2) return;
+    reader.share = std::make_shared<history_allowance::share>(
+        allowance_, history_use::stream, 2 * reader.pages_max * page_bytes_
+    );
+}
+
 awaitable<void> read_ahead::refill(scan& reader, store::read_request request) {
-    if (!reader.permit) {
+    if (!reader.share) {
         store::event_page page = co_await queue_.read(std::move(request), read_lane::history);
         reader.unread = whole_page(std::move(page));
         co_return;
     }
-    if (!reader.next) start_fetch(reader, std::move(request));
-    const std::shared_ptr<fetch> job = std::exchange(reader.next, nullptr);
-    co_await job->done.wait();
-    if (job->fault) std::rethrow_exception(job->fault);
-    reader.unread = std::move(job->page);
+    if (!reader.next.is_started()) start_fetch(reader, std::move(request));
+    store::event_page page = co_await reader.next.take();
+    // A call ends with the event that reaches its limit, and that event can be large.
+    const std::size_t excess = page.events.empty() ? 0 : page.events.back().payload.size();
+    reader.share->resize(2 * (reader.pages_max * page_bytes_ + excess));
+    reader.unread = whole_page(std::move(page));
 }
 
 /// The calls grow in steps, so a reader that stops early wastes little.
 void read_ahead::start_fetch(scan& reader, store::read_request request) {
-    reader.pages = std::min(2 * reader.pages, pages_ahead_max);
+    reader.pages = std::min(2 * reader.pages, reader.pages_max);
     request.events_max *= reader.pages;
     request.bytes_max *= reader.pages;
-    reader.next = std::make_shared<fetch>(queue_.shard_turn(), reader.permit);
-    queue_.jobs().spawn("read ahead", run_fetch(reader.next, std::move(request)));
-}
-
-awaitable<void> read_ahead::run_fetch(std::shared_ptr<fetch> job, store::read_request request) {
-    try {
-        store::event_page page = co_await queue_.read_alone(std::move(request));
-        job->page = whole_page(std::move(page));
-    } catch (...) {
-        job->fault = std::current_exception();
-    }
-    job->done.notify();
+    reader.next.start(queue_, queue_.read_alone(std::move(request)), reader.share);
 }
 
 void read_ahead::expire() noexcept {

@@ -1,10 +1,11 @@
 #pragma once
 // Speeds up sequential reads of history. If a reader asks for its next page at once, the shard
 // reads several pages in one call, and starts the next call before they are used up. Those pages
-// belong to the shard, which reads ahead for only a few readers, and drops the pages of one that
-// pauses. A slow reader therefore holds no more than its own page. The hub owns it. Single thread.
+// count in the shard's history_allowance, and are dropped if their reader pauses. A slow reader
+// therefore holds no more than its own page. The hub owns it. Single thread.
 
-#include "hub/reads/read_queue.hpp"
+#include "hub/reads/history_allowance.hpp"
+#include "hub/reads/prefetch.hpp"
 
 #include <list>
 #include <memory>
@@ -23,8 +24,8 @@ struct history_page {
 
 class read_ahead {
 public:
-    read_ahead(read_queue& queue, long readers_max) noexcept
-        : queue_(queue), readers_max_(readers_max) {}
+    read_ahead(read_queue& queue, history_allowance& allowance, const hub_limits& limits) noexcept
+        : queue_(queue), allowance_(allowance), page_bytes_(limits.page_bytes_max * 3 / 2) {}
 
     /// The request must have no offsets, and must not include kept events. The store may have been
     /// read shortly before the call. Throws store::error.
@@ -37,8 +38,6 @@ public:
     void clear() noexcept;
 
 private:
-    struct fetch;
-
     /// A reader that may continue.
     struct scan {
         std::string stream;
@@ -47,19 +46,21 @@ private:
         store::offset_t position = 0;
         std::chrono::steady_clock::time_point served_at = {};
         std::size_t pages = 1; // In the last call.
-        std::shared_ptr<fetch> next = {};
-        std::shared_ptr<void> permit = {}; // Set while it reads ahead.
+        std::size_t pages_max = 0;
+        prefetch<store::event_page> next = {};
+        // Set while it reads ahead. A call also counts after its reader has left.
+        std::shared_ptr<history_allowance::share> share = {};
     };
 
+    void reserve(scan& reader);
     boost::asio::awaitable<void> refill(scan& reader, store::read_request request);
     void start_fetch(scan& reader, store::read_request request);
-    boost::asio::awaitable<void> run_fetch(std::shared_ptr<fetch> job, store::read_request request);
 
     read_queue& queue_;
-    long readers_max_;
-    std::list<scan> scans_; // In the order of their last pages.
+    history_allowance& allowance_;
+    std::size_t page_bytes_; // With the views of its events.
+    std::list<scan> scans_;  // In the order of their last pages.
     std::uint64_t generation_ = 0;
-    const std::shared_ptr<int> permits_ = std::make_shared<int>(); // Each permit has a copy.
 };
 
 } // namespace streamld

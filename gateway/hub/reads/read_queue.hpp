@@ -63,6 +63,11 @@ public:
     /// The deadline of a read that begins now.
     [[nodiscard]] store::deadline_t deadline() const { return read_deadline(limits_); }
 
+    /// True if a read that began then has taken so long that a larger one could time out.
+    [[nodiscard]] bool is_slow(std::chrono::steady_clock::time_point began) const {
+        return std::chrono::steady_clock::now() - began > limits_.read_timeout / 8;
+    }
+
     [[nodiscard]] turn& shard_turn() const noexcept { return turn_; }
 
     /// Owns the reads that belong to no single client.

@@ -31,7 +31,7 @@ boost::asio::awaitable<page_ptr> shared_reads::page(const page_request& wanted) 
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::read_page(page_request wanted) {
-    const auto room = allowance_.reserve(wanted.scale);
+    const auto room = allowance_.reserve_page(wanted.scale);
     const read_size size = room ? full_page_ : scaled_size(wanted, full_page_);
     history_page read;
     if (wanted.mode == read_mode::all && !wanted.includes_kept) {

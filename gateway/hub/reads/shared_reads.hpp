@@ -2,8 +2,8 @@
 // Reads the bounds and the encoded pages of streams for one shard, and shares equal reads. All
 // functions throw store::error. The hub owns it. Single thread.
 
+#include "hub/reads/history_allowance.hpp"
 #include "hub/reads/latest_reads.hpp"
-#include "hub/reads/page_allowance.hpp"
 #include "hub/reads/read_ahead.hpp"
 #include "hub/reads/single_flight.hpp"
 #include "hub/stream/tail_format.hpp"
@@ -48,7 +48,7 @@ using page_ptr = std::shared_ptr<const frame_page>;
 
 class shared_reads {
 public:
-    shared_reads(read_queue& queue, page_allowance& allowance, const hub_limits& limits)
+    shared_reads(read_queue& queue, history_allowance& allowance, const hub_limits& limits)
         : queue_(queue), allowance_(allowance), limits_(limits) {}
 
     /// The read begins after the call. Older bounds could make a valid cursor appear to be ahead.
@@ -86,11 +86,11 @@ private:
     ) const;
 
     read_queue& queue_;
-    page_allowance& allowance_;
+    history_allowance& allowance_;
     const hub_limits& limits_;
     const read_size full_page_{limits_.page_events_max, limits_.page_bytes_max};
     latest_reads latest_{queue_, limits_};
-    read_ahead ahead_{queue_, limits_.readers_ahead_max};
+    read_ahead ahead_{queue_, allowance_, limits_};
     single_flight<std::string, store::stream_bounds> bounds_{queue_.shard_turn(), queue_.jobs()};
     single_flight<page_request, page_ptr> pages_{queue_.shard_turn(), queue_.jobs()};
 };

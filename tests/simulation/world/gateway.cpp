@@ -35,7 +35,7 @@ void choose_memory_rules(choices& how, hub_limits& limits, shard_links& links) {
     if (how.is_one_in(2)) limits.memory = &links.budget;
     // The first batches then have one or two events, and all of them count in the budget.
     if (how.is_one_in(2)) limits.page_bytes_max = 2048;
-    if (how.is_one_in(4)) limits.buffered_bytes_max = 8192;
+    if (how.is_one_in(4)) limits.history_bytes_max = 65'536;
 }
 
 } // namespace

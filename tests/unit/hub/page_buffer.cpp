@@ -13,7 +13,8 @@ constexpr std::size_t mebibyte = std::size_t{1} << 20U;
 /// reads no more than one page at a time.
 struct catching_up : tests::subscription_fixture {
     explicit catching_up(memory_budget* budget = nullptr)
-        : subscription_fixture({.tail_bytes_max = 0, .readers_ahead_max = 0, .memory = budget}) {
+        : subscription_fixture({.tail_bytes_max = 0, .memory = budget}) {
+        if (budget == nullptr) other_readers.resize(12 * mebibyte);
         engine.append_silently("s", 4 * page_events);
     }
 
@@ -43,6 +44,8 @@ struct catching_up : tests::subscription_fixture {
     }
 
     void expire() { hub.expire_caches(std::chrono::steady_clock::now() + std::chrono::seconds(3)); }
+
+    history_allowance::share other_readers{hub.allowance, history_use::stream};
 };
 
 struct ample_budget {
@@ -86,11 +89,24 @@ BOOST_AUTO_TEST_CASE(reads_are_small_while_stalled_readers_fill_the_allowance) {
 
 BOOST_AUTO_TEST_CASE(the_allowance_refuses_a_page_beyond_its_bound) {
     const auto page = std::make_shared<int>();
-    auto first = hub.allowance.hold(page, 3 * mebibyte);
+    auto first = hub.allowance.hold_page(page, 3 * mebibyte);
 
-    BOOST_TEST(!hub.allowance.hold(page, 2 * mebibyte));
+    BOOST_TEST(!hub.allowance.hold_page(page, 2 * mebibyte));
     first.reset();
-    BOOST_TEST(!!hub.allowance.hold(page, 2 * mebibyte));
+    BOOST_TEST(!!hub.allowance.hold_page(page, 2 * mebibyte));
+}
+
+BOOST_AUTO_TEST_CASE(all_uses_share_one_bound_and_none_can_take_all_of_it) {
+    other_readers.resize(0);
+    const std::size_t most = hub.allowance.free_bytes(history_use::pattern);
+    const history_allowance::share charts(hub.allowance, history_use::pattern, most);
+    BOOST_TEST(hub.allowance.free_bytes(history_use::pattern) == 0U);
+
+    other_readers.resize(hub.allowance.free_bytes(history_use::stream));
+
+    BOOST_TEST(other_readers.bytes() > 0U);
+    BOOST_TEST(charts.bytes() + other_readers.bytes() == hub.limits().history_bytes_max);
+    BOOST_TEST(hub.allowance.free_bytes(history_use::buffer) == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_restore_is_reported_before_the_rest_of_the_page) {

@@ -21,7 +21,7 @@ struct reads_fixture {
     streamld::tests::scripted_engine engine{shard.shard_turn};
     hub_limits limits;
     streamld::read_queue queue{engine, shard.shard_turn, shard.counters, limits};
-    streamld::page_allowance allowance{limits};
+    streamld::history_allowance allowance{limits};
     shared_reads reads{queue, allowance, limits};
     std::vector<page_ptr> pages;
     std::vector<offset_t> heads;

@@ -14,9 +14,11 @@ using boost::asio::awaitable;
 struct long_stream {
     tests::shard_loop shard;
     tests::scripted_engine engine{shard.shard_turn};
-    hub_limits limits;
+    memory_budget budget{std::size_t{64} << 20U, {}};
+    hub_limits limits{.memory = &budget};
+    history_allowance allowance{limits};
     read_queue queue{engine, shard.shard_turn, shard.counters, limits};
-    read_ahead ahead{queue, 4};
+    read_ahead ahead{queue, allowance, limits};
     store::offset_t position = 0;
     std::string epoch;
     int failures = 0;
@@ -49,6 +51,26 @@ BOOST_AUTO_TEST_CASE(a_fast_reader_needs_fewer_calls_than_pages) {
     shard.run(read(100));
     BOOST_TEST(position == 1000);
     BOOST_TEST(engine.page_reads < 50U);
+}
+
+BOOST_AUTO_TEST_CASE(the_pages_count_in_the_budget_until_they_are_dropped) {
+    shard.run(read(5));
+    BOOST_TEST(budget.used(memory_use::response) > 0U);
+
+    ahead.clear();
+    shard.settle();
+
+    BOOST_TEST(budget.used(memory_use::response) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_reader_gets_single_pages_while_the_budget_is_short) {
+    memory_charge upload(&budget);
+    upload.set(memory_use::large_request, budget.capacity / 4);
+
+    shard.run(read(100));
+
+    BOOST_TEST(position == 1000);
+    BOOST_TEST(engine.page_reads == 100U);
 }
 
 BOOST_AUTO_TEST_CASE(a_single_page_reads_nothing_ahead) {
