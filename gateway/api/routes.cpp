@@ -145,6 +145,7 @@ const route table[] = {
     {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
     {"POST", "/events", right::publish, publish_many_names, publish_to_many, work},
+    {"POST", "/events/messages", right::publish, {}, publish_messages, work},
     {"GET", "/events/buckets", right::subscribe, pattern_bucket_names, get_buckets, work},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},

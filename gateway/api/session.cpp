@@ -36,8 +36,9 @@ void end_line(net::response& answer) {
 bool is_publish_attempt(const exchange& request) {
     const net::request& head = request.request();
     if (head.method == "PUT") return head.path.ends_with("/events");
-    return head.method == "POST" && (head.path == "/events" || is_below(head.path, "/streams") ||
-                                     is_below(head.path, request.shard.settings.durable_path));
+    return head.method == "POST" &&
+           (head.path.starts_with("/events") || is_below(head.path, "/streams") ||
+            is_below(head.path, request.shard.settings.durable_path));
 }
 
 /// Returns true if the connection can read another request.

@@ -32,6 +32,16 @@ function countingNetwork(refuses = () => false) {
   }
   async function countingFetch(url, init) {
     if (init.method !== "POST") return fetch(url, init);
+    if (url.endsWith("/events/messages")) {
+      const results = [];
+      const lines = init.body.split("\n");
+      const body = lines.filter((line) => !refuses(JSON.parse(line).stream)).join("\n");
+      const answers = (await (await fetch(url, { ...init, body })).json()).results;
+      for (const line of lines) results.push(refuses(JSON.parse(line).stream) ? { "@type": "Error", ...busy } : answers.shift());
+      counts.attempts += lines.length;
+      counts.failures += results.filter((result) => result["@type"] === "Error").length;
+      return Response.json({ results });
+    }
     const refusal = { status: 503, headers: { "Content-Type": "application/problem+json" } };
     const response = refuses(/streams\/(\w+)/.exec(url)[1])
       ? new Response(JSON.stringify({ ...busy, type: `/problems/${busy.type}` }), refusal)

@@ -45,6 +45,7 @@ answer_t answer_mirror(exchange& request);  // POST /streamld/mirror
 
 // api/websocket/
 answer_t answer_replication(exchange& request); // GET /replication
+answer_t publish_messages(exchange& request);   // POST /events/messages
 
 // api/site/
 answer_t show_front_page(exchange& request);   // GET    /

@@ -72,7 +72,8 @@ std::string published_answer(
     answer.text("@type", "Published").text("stream", stream).number("sequence", stored.last);
     if (has_closed) answer.boolean("closed", true);
     if (stored.replayed) answer.boolean("replayed", true);
-    answer.raw("ref", ref_json).close();
+    if (!ref_json.empty()) answer.raw("ref", ref_json);
+    answer.close();
     return text;
 }
 

@@ -50,6 +50,11 @@ const writes = [
     headers: ndjson,
     body: line({ streamId: cell.stream, payload: cell.payload }),
   })),
+  write("POST /events/messages", "POST /events/messages", ({ stream, payload }) => ({
+    path: "/events/messages",
+    headers: ndjson,
+    body: line({ "@type": "Publish", stream, payload }),
+  })),
   {
     name: "WebSocket Publish",
     isWrite: true,

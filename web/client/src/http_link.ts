@@ -8,22 +8,61 @@ import { silenceMs, silenceTimeout } from "./timeouts.js";
 import { startTimeout } from "./timers.js";
 import {
   type ClientMessage,
+  encode,
   type Publish,
+  type Request,
   type SaveOffset,
   type ServerMessage,
   topicOf,
 } from "./wire.js";
 
-export type HttpLinkHost = LinkEvents & EventStreamsHost & PollsHost;
+export interface HttpLinkHost extends LinkEvents, EventStreamsHost, PollsHost {
+  /** A request that the write shared has failed as a whole. The write must be sent again. */
+  onUnsent?(ref: number): void;
+}
 
-/** Translates the messages of a WebSocket to HTTP: SSE or polls for the subscriptions, and a request for each write. */
+type Write = Request & { readonly ref: number };
+
+/** The limits of a request that publishes share. It passes a slow link, and the gateway accepts 256 messages. */
+const groupLengthMax = 32_768;
+const groupCountMax = 256;
+
+/** The fields that mean the same in a message as in a plain HTTP publish. */
+const sharedFields: Record<string, string> = {
+  "@type": "string",
+  stream: "string",
+  payload: "string",
+  key: "string",
+  idempotencyKey: "string",
+  ttl: "number",
+  onExpiry: "object",
+  isSnapshot: "boolean",
+  tombstone: "boolean",
+  ref: "number",
+};
+
+/** A write that cannot share a request is too long for any group. */
+const lengthOf = (request: Request): number =>
+  request["@type"] === "Publish" &&
+  Object.entries(request).every(
+    ([name, value]) => value === undefined || typeof value === sharedFields[name],
+  )
+    ? encode({ ...request, ref: 0 }).length
+    : Infinity;
+
+/** Translates the messages of a WebSocket to HTTP: SSE or polls for the subscriptions, and requests for the writes. */
 export class HttpLink implements Link {
-  readonly isSerial = true;
   readonly #http: Http;
   readonly #events: HttpLinkHost;
   readonly #streams: EventStreams | Polls;
   readonly #over = new AbortController();
   #lastWrite: Promise<void> = Promise.resolve();
+  /** The writes of the next request. */
+  #group: Write[] = [];
+  #groupLength = 0;
+  /** After a shared request has failed, this many writes are sent alone. An older gateway or a proxy rejects them all. */
+  #writesAlone = 0;
+  #groupFailures = 0;
 
   constructor(http: Http, polls: boolean, events: HttpLinkHost) {
     this.#http = http;
@@ -60,9 +99,36 @@ export class HttpLink implements Link {
         if (this.#streams instanceof EventStreams) this.#streams.reopen();
         break;
       default:
-        // One after the other, so that events are stored in the order in which they were published.
-        this.#lastWrite = this.#lastWrite.then(() => this.#write(message));
+        if (!this.canJoin(message)) this.#beginGroup();
+        this.#group.push(message);
+        this.#groupLength += lengthOf(message);
     }
+  }
+
+  canJoin(request: Request): boolean {
+    const { length } = this.#group;
+    return (
+      length > 0 &&
+      length < groupCountMax &&
+      this.#writesAlone <= 0 &&
+      this.#groupLength + lengthOf(request) <= groupLengthMax
+    );
+  }
+
+  /** The requests follow each other, so that events are stored in the order in which they were published. */
+  #beginGroup(): void {
+    const group: Write[] = [];
+    this.#group = group;
+    this.#groupLength = 0;
+    this.#lastWrite = this.#lastWrite.then(async () => {
+      if (this.#group === group) this.#group = [];
+      if (this.#over.signal.aborted) return;
+      const cancel = startTimeout(silenceMs + this.#events.allowance.forUpload(), () =>
+        this.#end(silenceTimeout),
+      );
+      await (group.length > 1 ? this.#writeGroup(group) : this.#write(group[0] as Write));
+      cancel();
+    });
   }
 
   close(): void {
@@ -80,8 +146,27 @@ export class HttpLink implements Link {
     this.#events.onEnd(end);
   }
 
-  async #write(message: (Publish | SaveOffset) & { readonly ref: number }): Promise<void> {
-    if (this.#over.signal.aborted) return;
+  /** Each publish keeps its idempotency key, so it can be repeated alone, or on another link, whatever has happened. */
+  async #writeGroup(group: readonly Write[]): Promise<void> {
+    const { signal } = this.#over;
+    const answer = await this.#http
+      .ask<{ results: ServerMessage[] }>(`${this.#http.addresses.base}events/messages`, signal, {
+        method: "POST",
+        headers: { "Content-Type": "application/x-ndjson" },
+        body: group.map((message) => encode(message)).join("\n"),
+        confirms: ({ results }) => (results as unknown[]).length === group.length,
+      })
+      .catch(() => {});
+    this.#groupFailures = answer ? 0 : this.#groupFailures + 1;
+    this.#writesAlone = 4 ** this.#groupFailures - 1;
+    group.forEach(({ ref }, index) => {
+      if (answer) this.#tell({ ...answer.results[index], ref } as ServerMessage, 0);
+      else if (!signal.aborted) this.#events.onUnsent?.(ref);
+    });
+  }
+
+  async #write(message: Write): Promise<void> {
+    this.#writesAlone -= 1;
     const { ref } = message;
     const isPublish = message["@type"] === "Publish";
     let answer: Promise<Response>;
@@ -92,9 +177,6 @@ export class HttpLink implements Link {
       this.#tell({ "@type": "Error", type: "invalid-parameter", detail: `${error}`, ref }, 0);
       return;
     }
-    const cancel = startTimeout(silenceMs + this.#events.allowance.forUpload(), () =>
-      this.#end(silenceTimeout),
-    );
     try {
       const response = await answer;
       const confirms: Confirms = (body) =>
@@ -122,8 +204,6 @@ export class HttpLink implements Link {
       this.#tell(told as ServerMessage, 0);
     } catch (error) {
       this.#end({ reason: reasonOf(error) });
-    } finally {
-      cancel();
     }
   }
 

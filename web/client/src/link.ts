@@ -1,14 +1,14 @@
 import type { Token } from "./credentials.js";
 import type { StreamldError } from "./errors.js";
 import type { Circumstances } from "./failures.js";
-import type { ClientMessage, Refusal, ServerMessage } from "./wire.js";
+import type { ClientMessage, Refusal, Request, ServerMessage } from "./wire.js";
 
 /** One way to the gateway, from its opening to its end. It moves messages, and knows nothing of what they mean. */
 export interface Link {
   /** `isPipelined` is true for a publish that follows unanswered ones to its stream. */
   send(message: ClientMessage, isPipelined?: boolean): void;
-  /** True if the link makes one write at a time. */
-  readonly isSerial?: boolean;
+  /** Only a link that writes with one HTTP request at a time has it. True if the next request has room for this write. */
+  canJoin?(request: Request): boolean;
   /** Asks for a response. A link without this method detects a dead connection itself. */
   probe?(): void;
   /** Where somebody else keeps the connection: it should be tried now. */

@@ -160,17 +160,24 @@ export class Requests {
     const { link, token } = this.#channel;
     // A request with an older token may yet be refused and repeated, so its stream must wait for the outcome.
     const unsettled = new Set<string>();
-    const mustWait = ({ isHeld }: Pending, name: string) =>
-      !this.#channel.permits(name) || isHeld || unsettled.has(name);
+    // Over HTTP, the next request waits for all answers to the one before, because any of them may need a retry.
+    const isHttp = !!link?.canJoin;
+    let hasBegunRequest = false;
+    const mustWait = ({ request, sentWith, isSetAside, isHeld }: Pending, name: string) =>
+      sentWith
+        ? isHttp && !isSetAside
+        : !this.#channel.permits(name) ||
+          isHeld ||
+          unsettled.has(name) ||
+          (hasBegunRequest && !link?.canJoin?.(request));
     this.#hasQueue = true;
     for (const [ref, pending] of requests) {
       const name = nameOf(pending.request);
-      if (!pending.sentWith && mustWait(pending, name)) return;
-      if (!pending.sentWith && !this.#transmit(ref, pending)) continue;
-      if (pending.sentWith !== token) unsettled.add(name);
-      if (link?.isSerial && !pending.isSetAside) return;
+      if (mustWait(pending, name)) return;
+      if (!pending.sentWith && this.#transmit(ref, pending)) hasBegunRequest = isHttp;
+      if (pending.sentWith && pending.sentWith !== token) unsettled.add(name);
     }
-    this.#hasQueue = unsettled.size > 0;
+    this.#hasQueue = hasBegunRequest || unsettled.size > 0;
   }
 
   /** Returns false if the request has to wait for its pipeline. */
@@ -229,7 +236,8 @@ export class Requests {
   }
 
   refuse(refusal: Refusal): void {
-    const pending = this.#requests.get(refusal.ref ?? 0);
+    const { ref = 0 } = refusal;
+    const pending = this.#requests.get(ref);
     if (!pending?.sentWith) return;
     const { sentWith, tokenCalls } = pending;
     const name = nameOf(pending.request);
@@ -248,13 +256,18 @@ export class Requests {
       pending.sentWith = undefined;
       this.#pipelines.fail(name, pending, recover);
     } else {
-      recover(() => {
-        pending.sentWith = undefined;
-        this.#pipelines.finish(name, pending);
-        this.resume();
-      });
+      recover(() => this.repeat(ref));
     }
     if (pending.isSetAside && this.#hasQueue) this.resume();
+  }
+
+  /** Sends a request again, in its turn. */
+  repeat(ref: number): void {
+    const pending = this.#requests.get(ref);
+    if (!pending) return;
+    pending.sentWith = undefined;
+    this.#pipelines.finish(nameOf(pending.request), pending);
+    this.resume();
   }
 
   /** Rejects the largest request. An oversized message ends the connection, and would also end the next one. */

@@ -197,6 +197,7 @@ export class Connection {
           mayBeBlocked = false;
           this.#take(message, size);
         },
+        onUnsent: (ref) => this.requests.repeat(ref),
         onEnd: (end) => this.#lose({ mayBeBlocked, ...end }),
       });
     } catch (error) {

@@ -107,8 +107,7 @@ export class Traffic implements SubscriptionChannel {
     } catch (error) {
       // A link over HTTP has then failed too, but a WebSocket can work where requests are blocked.
       const { code, message } = error as StreamldError;
-      if (code === "unreachable" && link?.isSerial && link === this.link)
-        this.host.onFault(message);
+      if (code === "unreachable" && link?.canJoin && link === this.link) this.host.onFault(message);
       return false;
     }
   }
