@@ -47,6 +47,7 @@ void hub::begin_drain() {
 boost::asio::awaitable<void> hub::close() {
     begin_drain();
     co_await queue.close();
+    reads.forget_running_pages(); // This releases the pages that were read ahead.
     if (feeds_ != nullptr) feeds_->close();
 }
 
