@@ -54,16 +54,14 @@ function urlOf(server, source, resource) {
   return `${server.base}/events${resource === "events" ? "" : `/${resource}`}?match=${source}&`;
 }
 
+const sampleCount = ({ series: [{ buckets }] }) => buckets.reduce((sum, { count }) => sum + count, 0);
+
 /** Requests buckets as the chart element does, and checks that they have every sample. */
 async function loadChart(server, source, sinceSeconds, resolution, samples = endSeconds - sinceSeconds) {
   const query = `field=/load&time=/t&since=${iso(sinceSeconds)}&until=${iso(endSeconds)}&${resolution}&limit=50`;
   const response = await fetch(urlOf(server, source, "buckets") + query);
   assert.equal(response.status, 200);
-  const [{ buckets }] = (await response.json()).series;
-  assert.equal(
-    buckets.reduce((sum, { count }) => sum + count, 0),
-    samples,
-  );
+  assert.equal(sampleCount(await response.json()), samples);
 }
 
 async function download(gateway, source) {
@@ -206,24 +204,40 @@ function fleetSamples(devices, count) {
   }));
 }
 
+/** Returns the time and the number of the newest samples, which are what an hour is of a day. */
 async function publishFleet(gateway, devices, samples) {
   for (let i = 0; i < samples.length; i += 5000) await publishBatch(gateway, "together", samples.slice(i, i + 5000));
+  const lastHour = { count: devices * Math.ceil(samples.length / devices / 24) };
   // A request has one event per stream, so each event gets its own journal entry, as a single publish does.
   for (let i = 0; i < samples.length; i += devices) {
+    if (i === samples.length - lastHour.count) {
+      lastHour.since = Math.floor(Date.now() / 1000) + 1;
+      await until(() => Date.now() >= lastHour.since * 1000, "the next second");
+    }
     const events = samples.slice(i, i + devices).map((payload) => ({ streamId: `device.${payload.host}`, payload }));
     assert.equal((await publishMany(gateway, events)).status, 201);
   }
+  return lastHour;
 }
 
-async function readFleet(gateway, askPrometheus, samples) {
+/** Selects the events by the time of their commit, as a chart does by default. */
+async function loadLastHour(gateway, { since, count }) {
+  const { json } = await call(gateway, "GET", `/events/buckets?match=device.*&field=/load&since=${iso(since)}&step=1m`);
+  assert.equal(sampleCount(json), count);
+}
+
+async function readFleet(gateway, askPrometheus, samples, lastHour) {
   const since = samples[0].t;
   const timeChart = (source) => milliseconds(() => loadChart(gateway, source, since, "step=5m", samples.length));
+  await restart(gateway);
+  const recent = await milliseconds(() => loadLastHour(gateway, lastHour));
   await restart(gateway);
   const first = await timeChart("device.*");
   const again = await timeChart("device.*");
   const oneStream = await timeChart("together");
   const prometheus = await milliseconds(() => askPrometheus(since, 300, { combinesSeries: true }));
   return {
+    "The last hour of a day, ms": recent,
     "First read of the pattern, ms": first,
     "A later read, ms": again,
     "The same events in one stream, ms": oneStream,
@@ -238,11 +252,11 @@ function measureFleetOnEngine(store, askPrometheus, { rounds, devices, samples }
   return withCleanup(async (owner) => {
     const gateway = await new Gateway({ store }).start();
     owner.after(() => gateway.discard());
-    await publishFleet(gateway, devices, samples);
+    const lastHour = await publishFleet(gateway, devices, samples);
     if (store) await psqlOk(store, "VACUUM ANALYZE");
     else await pause(15_000); // On SQLite, the gateway merges staged events after 10 seconds.
     const results = [];
-    for (let round = 0; round < rounds; round += 1) results.push(await readFleet(gateway, askPrometheus, samples));
+    for (let round = 0; round < rounds; round += 1) results.push(await readFleet(gateway, askPrometheus, samples, lastHour));
     return results;
   });
 }

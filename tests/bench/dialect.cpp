@@ -23,12 +23,12 @@ std::string from(const std::string& path, char separator, std::uint64_t after) {
     return path + separator + "after=" + std::to_string(after);
 }
 
+constexpr std::string_view websocket_headers =
+    "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+
 std::string subscribe_websocket(const std::string& stream, std::uint64_t after) {
-    return get(
-        from("/replication?stream=" + stream, '&', after),
-        "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-        "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-    );
+    return get(from("/replication?stream=" + stream, '&', after), websocket_headers);
 }
 
 std::string subscribe_sse(const std::string& stream, std::uint64_t after) {
@@ -48,6 +48,26 @@ void append_post(std::string& out, const publisher_place& place, std::string_vie
     add_bearer_token(out, start, place.token);
     if (place.key.empty()) return;
     out.insert(out.find("\r\n", start), "\r\nIdempotency-Key: " + place.idempotency_key);
+}
+
+// ---------------------------------------------------------------- ntfy
+
+std::string subscribe_ntfy_websocket(const std::string& stream, std::uint64_t /*after*/) {
+    return get('/' + stream + "/ws", websocket_headers);
+}
+
+std::string subscribe_ntfy_sse(const std::string& stream, std::uint64_t /*after*/) {
+    return get('/' + stream + "/sse", "");
+}
+
+// ntfy sends the head of a WebSocket before it has subscribed, and then an `open` message.
+std::size_t ntfy_greeting_size(std::string_view received) {
+    const std::size_t head = http_head_size(received);
+    return received.contains(R"("event":"open")") ? head : 0;
+}
+
+void append_ntfy(std::string& out, const publisher_place& place, std::string_view payload) {
+    out += http_post('/' + place.stream, "text/plain", payload);
 }
 
 // ---------------------------------------------------------------- Redis
@@ -224,6 +244,28 @@ constexpr std::array dialects{
         nullptr,
         nullptr,
         append_post,
+        http_answer_size},
+    dialect{
+        "ntfy-websocket",
+        framing::websocket,
+        false,
+        true,
+        subscribe_ntfy_websocket,
+        ntfy_greeting_size,
+        nullptr,
+        nullptr,
+        append_ntfy,
+        http_answer_size},
+    dialect{
+        "ntfy-sse",
+        framing::lines,
+        false,
+        true,
+        subscribe_ntfy_sse,
+        ntfy_greeting_size,
+        nullptr,
+        nullptr,
+        append_ntfy,
         http_answer_size},
     dialect{
         "redis",

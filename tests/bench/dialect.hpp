@@ -44,7 +44,7 @@ struct dialect {
 // The HTTP path of the events after that sequence number.
 std::string events_path(const std::string& stream, std::uint64_t after);
 
-// websocket, sse, ndjson, redis, redis-stream, nats, jetstream or mqtt. Throws if there is none.
+// The usage text in main.cpp lists the names. Throws for any other.
 const dialect& dialect_named(std::string_view name);
 
 } // namespace streamld::bench

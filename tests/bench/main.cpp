@@ -56,7 +56,7 @@ constexpr auto common =
     R"(
 Common options: --port N [--host 127.0.0.x] --pid SERVER[,SERVER] --stream NAME --bytes N
     --seconds S --cpu CORE --protocol P, one of websocket, sse, ndjson, redis, redis-stream, nats,
-    jetstream and mqtt. Each command prints one line of JSON.)";
+    jetstream, mqtt, ntfy-websocket and ntfy-sse. Each command prints one line of JSON.)";
 
 int usage() {
     for (const auto& one : commands)

@@ -7,6 +7,7 @@ namespace streamld::bench {
 namespace {
 
 constexpr std::string_view mark = R"("at":")";
+constexpr std::string_view quoted_mark = R"(\"at\":\")"; // ntfy sends a payload as a string.
 constexpr std::size_t number_digits = 8;
 constexpr std::size_t time_digits = 16;
 constexpr std::size_t digits = number_digits + time_digits;
@@ -52,6 +53,8 @@ std::string_view payload::stamped(stamp value) {
 }
 
 std::optional<stamp> stamp_finder::find(std::string_view message) {
+    if (distance_from_end_ == 0) is_quoted_ = message.contains(quoted_mark);
+    const std::string_view mark = is_quoted_ ? quoted_mark : bench::mark;
     if (message.size() < mark.size() + digits) return std::nullopt;
     const auto is_at = [&](std::size_t distance) {
         return distance <= message.size() && distance >= mark.size() + digits &&

@@ -38,6 +38,7 @@ public:
 
 private:
     std::size_t distance_from_end_ = 0;
+    bool is_quoted_ = false;
 };
 
 } // namespace streamld::bench

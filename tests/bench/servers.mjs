@@ -331,3 +331,36 @@ export const mosquitto = {
       return ["mosquitto", "-c", join(dir, "mosquitto.conf")];
     }),
 };
+
+/** ntfy needs limits that admit the load, and has no use for its web application. */
+const ntfyStart = (name, fileOptions, ...settings) => ({
+  name,
+  protocolPrefix: "ntfy-",
+  start: () =>
+    start("ntfy", (dir, port) => [
+      "ntfy",
+      "serve",
+      `--listen-http=127.0.0.1:${port}`,
+      `--cache-file=${join(dir, "cache.db")}${fileOptions}`,
+      "--web-root=disable",
+      "--log-level=warn",
+      "--visitor-request-limit-exempt-hosts=127.0.0.0/8",
+      "--visitor-subscription-limit=20000",
+      ...settings,
+    ]),
+});
+
+// A startup query would change only one connection of ntfy's pool, so the driver gets these options instead.
+export const ntfy = ntfyStart("ntfy, a sync per message", "?_journal_mode=WAL&_synchronous=FULL");
+
+/** The settings that ntfy's manual gives for a busy server. It responds before it has stored a message. */
+export const ntfyBatched = ntfyStart(
+  "ntfy, batches without sync",
+  "",
+  "--cache-batch-size=25",
+  "--cache-batch-timeout=1s",
+  "--cache-startup-queries=pragma journal_mode = WAL; pragma synchronous = normal; pragma temp_store = memory; pragma busy_timeout = 15000;",
+);
+
+/** The load generator's name for the way in which a server offers this transport. */
+export const protocolOf = (server, transport) => server.protocol ?? (server.protocolPrefix ?? "") + transport;

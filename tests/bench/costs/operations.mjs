@@ -6,7 +6,7 @@ import { captureTools } from "../../support/capture.mjs";
 import { Connection } from "../../support/connection.mjs";
 import { at, call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
-import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
+import { eventsFor, manyRequest, publishMany, streamNames } from "../../support/publish_many.mjs";
 import { RawConnection } from "../../support/raw.mjs";
 import { untilStalled } from "../../support/stalled_sockets.mjs";
 import { readEach } from "../../support/transports.mjs";
@@ -99,6 +99,12 @@ const upload = (query) => (gateway) => {
   return succeeded(call(gateway, "POST", at(newStream(), `/events${query}`), { headers: { "content-type": "application/x-ndjson" }, body }));
 };
 
+function independentPublishes(gateway) {
+  const stream = newStream();
+  const lines = times(200, (n) => ({ "@type": "Publish", stream, payload: n, idempotencyKey: `${n}` }));
+  return succeeded(call(gateway, "POST", "/events/messages", manyRequest(lines))).then(({ json }) => assert.equal(json.results.at(-1).sequence, 200));
+}
+
 const read = (transport, request, events) => async (gateway) => {
   const reader = follow(gateway, transport, request);
   await reader.has(events).finally(reader.close);
@@ -179,6 +185,7 @@ export const writes = {
 export const operations = {
   "an idle second": { run: () => pause(2000), isTimed: true },
   ...writes,
+  "200 publishes in one request": { run: independentPublishes, isBatched: true },
   "10 reads of the last 10 events": { run: repeat(10, () => get("/streams/long/events?last=10")) },
   "10 pages of 100": { run: repeat(10, (n) => get(`/streams/long/events?after=${100 * n}`)) },
   "5 pages of 1,000": { run: repeat(5, (n) => get(`/streams/long/events?after=${1000 * n}&limit=1000`)) },

@@ -2,7 +2,7 @@
 
 import { noWorse } from "../goals.mjs";
 import { runLimit, runLoad } from "../machine.mjs";
-import { bareAppend, jetstream, nchan, redisAlways, streamld, withSlowSync } from "../servers.mjs";
+import { bareAppend, jetstream, nchan, ntfy, ntfyBatched, protocolOf, redisAlways, streamld, withSlowSync } from "../servers.mjs";
 import { about, inFolder, occasional, on, percentiles, stagingWarmup } from "./contender.mjs";
 
 export const entries = (report, wait) => [
@@ -17,7 +17,7 @@ export const publishing =
 // A file that grows makes each flush dearer. SQLite's log stops growing during this warm-up; those of the peers never do.
 const ours = (gateways, shape) =>
   gateways.map((gateway) => on(streamld(gateway), publishing({ ...(shape.streams ? stagingWarmup : { warmup: 2 }), ...shape })));
-const peer = (server, shape) => on(server, publishing({ protocol: server.protocol ?? "websocket", warmup: 0.4, ...shape }));
+const peer = (server, shape) => on(server, publishing({ protocol: protocolOf(server, "websocket"), warmup: 0.4, ...shape }));
 
 const sqliteCommit = (rows) =>
   inFolder(`SQLite, ${rows} a commit`, async (dir, { seconds }) => entries(await runLimit("sqlite-commit", { dir, rows, seconds }), "commit"));
@@ -25,6 +25,7 @@ const sqliteCommit = (rows) =>
 function publish(name, shape, targets) {
   const { connections, streams } = shape;
   const others = streams ? [] : [sqliteCommit(connections), peer(jetstream, shape), peer(nchan, shape)];
+  if (connections <= 64) others.push(peer(ntfy, shape), peer(ntfyBatched, shape));
   return {
     name,
     title: `durable publish, ${connections} connection${connections > 1 ? "s" : ""}${streams ? ` over ${streams} streams` : ""}`,
