@@ -4,38 +4,49 @@
 #include "delivery/writer_sink.hpp"
 #include "net/websocket/connection.hpp"
 
+#include <map>
+#include <memory>
 #include <string>
+#include <string_view>
 
 namespace streamld {
+
+/// The batches that a shard's connections are sending, by the address and size of their frames. A
+/// crowd thus shares each batch, as it shares the frames.
+using batch_cache = std::map<std::pair<const char*, std::size_t>, std::weak_ptr<const std::string>>;
 
 class websocket_sink final : public writer_sink {
 public:
     /// `ref_json` is the request's `ref`, as JSON text. Without it, no positions are sent. With
-    /// `may_batch`, a message can be an array of several until the subscription has caught up.
+    /// `batches`, a message can be an array of several until the subscription has caught up.
     websocket_sink(
-        net::websocket_connection& connection, std::string ref_json, bool is_jsonld, bool may_batch
+        net::websocket_connection& connection,
+        std::string ref_json,
+        bool is_jsonld,
+        std::shared_ptr<batch_cache> batches
     )
         : writer_sink(connection.out()), connection_(connection), ref_json_(std::move(ref_json)),
-          is_jsonld_(is_jsonld), is_batching_(may_batch && !connection.has_compression()) {}
+          batches_(connection.has_compression() ? nullptr : std::move(batches)),
+          is_jsonld_(is_jsonld) {}
 
     [[nodiscard]] sink_output output() const noexcept override {
-        return {.is_streamed = true, .is_copy = is_batching_};
+        return {.is_streamed = true, .has_shared_copy = batches_ != nullptr};
     }
 
     void frames(const frame_slice& slice) override {
-        if (!is_batching_ || !send_batches(slice.block, slice.from, slice.to))
+        if (!batches_ || !send_batches(slice.block, slice.from, slice.to))
             writer_sink::frames(slice);
     }
 
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override {
-        if (!is_batching_ || !send_batches(block, from, to)) writer_sink::items(block, from, to);
+        if (!batches_ || !send_batches(block, from, to)) writer_sink::items(block, from, to);
         return to;
     }
 
     [[nodiscard]] bool reports_staleness() const noexcept override { return true; }
 
     void signal(const read_signal& signal) override {
-        if (signal.kind == signal_kind::caught_up) is_batching_ = false;
+        if (signal.kind == signal_kind::caught_up) batches_.reset();
         const bool is_position =
             signal.kind == signal_kind::position || signal.kind == signal_kind::caught_up;
         if (!is_position || !ref_json_.empty())
@@ -49,8 +60,8 @@ private:
 
     net::websocket_connection& connection_;
     std::string ref_json_;
+    std::shared_ptr<batch_cache> batches_; // Null unless it sends batches.
     bool is_jsonld_;
-    bool is_batching_;
 };
 
 } // namespace streamld

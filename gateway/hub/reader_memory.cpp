@@ -36,8 +36,9 @@ reader_memory::reader_memory(hub& owner, const sink& output)
 
 reader_memory::block_owner
 reader_memory::hold_batch(block_owner block, std::size_t bytes, bool is_cached) {
-    const auto index = sink_.output().is_copy ? nullptr : hub_.counted_batches;
-    if (!index) bytes *= 2; // The copy also keeps the block.
+    const sink_output output = sink_.output();
+    const auto index = output.is_copy ? nullptr : hub_.counted_batches;
+    if (output.is_copy || output.has_shared_copy) bytes *= 2; // The copy also keeps the block.
     if (index)
         if (const auto known = index->find(block.get()); known != index->end())
             return known->second.lock();

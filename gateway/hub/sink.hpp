@@ -24,8 +24,9 @@ struct scanned_page;
 
 /// Where a sink keeps the events that it takes.
 struct sink_output {
-    bool is_streamed = false; // In a connection, until the client has read them.
-    bool is_copy = false;     // The connection does not share their bytes with other readers.
+    bool is_streamed = false;     // In a connection, until the client has read them.
+    bool is_copy = false;         // The connection does not share their bytes with other readers.
+    bool has_shared_copy = false; // It sends a copy, which the readers of a block share.
     // In a page, which has these bytes.
     memory_charge* page = nullptr;
     std::size_t bytes = 0;

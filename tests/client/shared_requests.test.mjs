@@ -96,6 +96,17 @@ it("a call with options that only a plain publish accepts keeps its place", asyn
   assert.deepEqual(await payloadsOf(gateway, "s"), numbers(9));
 });
 
+it("a key that is no valid string is rejected, alone and among others", async (t) => {
+  const { gateway, client } = await start(t);
+  const invalid = [{ key: null }, { key: { id: 1 } }, { key: "\ud83d" }, { idempotencyKey: null }];
+
+  for (const options of invalid) await assert.rejects(client.publish("s", 0, options), { code: "invalid-parameter" });
+  const outcomes = await Promise.allSettled([{}, {}, ...invalid, {}].map((options) => client.publish("s", 1, options)));
+
+  assert.equal(outcomes.filter(({ reason }) => reason).length, invalid.length);
+  assert.deepEqual(await payloadsOf(gateway, "s"), [1, 1, 1]);
+});
+
 const lostResponses = {
   "a broken connection": () => Promise.reject(new TypeError("fetch failed")),
   "a proxy's timeout": () => new Response("", { status: 504 }),

@@ -17,6 +17,7 @@
 #include "base/job_log.hpp"
 #include "buckets/scan_scheduler.hpp"
 #include "buckets/summary_cache.hpp"
+#include "delivery/websocket_sink.hpp"
 #include "hub/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
@@ -107,6 +108,7 @@ struct shard_services {
     scan_scheduler scans;
     pattern_feeds feeds{hub, shared.journal};
     shared_searches searches{hub};
+    const std::shared_ptr<batch_cache> batches = std::make_shared<batch_cache>();
     open_connections connections;
     live_readers readers{shared.last_reader_id};
     nursery sessions{turn, log::failed_jobs_of("app")};

@@ -24,6 +24,21 @@ namespace streamld::api {
 
 namespace {
 
+constexpr const char* not_a_publish = "each line must be one JSON object such as "
+                                      R"({"@type":"Publish","stream":"orders","payload":1})";
+
+/// Replaces the advice for an invalid line, which is meant for a WebSocket.
+websocket_message parse_line(std::string_view line) {
+    try {
+        return websocket_message(line);
+    } catch (const problem_with_ref&) {
+        throw;
+    } catch (const problem& refused) {
+        if (!refused.detail().contains("SubscriptionRequest")) throw;
+        throw problem(kind::invalid_request, not_a_publish);
+    }
+}
+
 void check_message_headers(const exchange& request) {
     refuse_conditions(request.request());
     const publication wanted = read_publication(request.request(), request.query, "");
@@ -66,14 +81,11 @@ public:
     void begin(std::string_view line, std::string& answer) {
         std::string ref_json;
         try {
-            const websocket_message message(line);
+            const websocket_message message = parse_line(line);
             ref_json = message.ref_json();
-            if (message.type() != "Publish" || message.is_until_disconnect())
-                throw problem(
-                    kind::invalid_request,
-                    "without a WebSocket, a message must have the @type Publish, and cannot have "
-                    "`untilDisconnect`"
-                );
+            if (message.type() != "Publish") throw problem(kind::invalid_request, not_a_publish);
+            if (message.is_until_disconnect())
+                throw problem(kind::invalid_request, "`untilDisconnect` requires a WebSocket");
             const std::size_t bytes_max = request_.shard.settings.payload_bytes_max;
             store::append_request append = message.to_append_request(names_, bytes_max);
             append.pipeline = order_.begin(append.stream, /*is_pipelined=*/true);

@@ -336,7 +336,10 @@ void websocket_session::follow(opened_read opened, const std::string& ref_json) 
     else if (is_confirmed)
         send(subscribed_answer(name, opened.stream, ref_json));
     auto output = std::make_unique<websocket_sink>(
-        *connection_, ref_json, is_jsonld_, opened.request.accepts_batches
+        *connection_,
+        ref_json,
+        is_jsonld_,
+        opened.request.accepts_batches ? shard_.batches : nullptr
     );
     if (opened.notice().has(omission::stale))
         output->signal(opened.signal_at_start(signal_kind::stale));

@@ -71,10 +71,10 @@ awaitable<history_page> read_ahead::read(store::read_request request) {
     co_return page;
 }
 
-/// A reader holds two calls, and takes at most half of what is free.
+/// A reader holds two calls. If the longest ones do not fit, it leaves some room for others.
 void read_ahead::reserve(scan& reader) {
-    const std::size_t room = allowance_.free_bytes(history_use::stream) / 2;
-    reader.pages_max = std::min(room / (2 * page_bytes_), pages_ahead_max);
+    const std::size_t room = allowance_.free_bytes(history_use::stream) / (2 * page_bytes_);
+    reader.pages_max = room < pages_ahead_max ? room - room / 4 : pages_ahead_max;
     if (reader.pages_max < 2) return;
     reader.share = std::make_shared<history_allowance::share>(
         allowance_, history_use::stream, 2 * reader.pages_max * page_bytes_

@@ -1,6 +1,7 @@
 -- Implements latest_request (store/engine.hpp). `s` is the stream, and `r` is the request within its bounds.
 -- newest_per_key() cannot work in steps, so it is called only if it will use a checkpoint. `walk` visits at most r.keys_max
 -- keys. It reads event_key backward, so that one lookup usually finds both the next key and its newest event.
+-- A checkpoint has all keys, so it serves a prefix only if that may have a quarter of them.
 PREPARE find_latest (text, bigint, bigint, bigint, boolean, text[], bigint, text, text, bigint) AS
 SELECT s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, s.close_reason,
     array_to_string(ARRAY(
@@ -53,11 +54,16 @@ CROSS JOIN LATERAL (
     SELECT b.*, nullif($7, 0) AS keys_max, CASE
         WHEN cardinality($6) > 0 THEN 'keys'
         WHEN b.through - b.after <= 1024 OR $10 > 0 THEN 'scan'
-        WHEN $9 = '' AND EXISTS (
+        WHEN EXISTS (
             SELECT
             FROM streamld.key_checkpoint AS c
             WHERE stream_id = s.id AND keys IS NOT NULL
-                AND c.through BETWEEN greatest(s.purged_through, b.through - 10 * key_count) AND b.through) THEN 'checkpoint'
+                AND c.through BETWEEN greatest(s.purged_through, b.through - 10 * key_count) AND b.through
+\if :has_upper_key
+                AND ($9 = '' OR EXISTS (
+                    SELECT FROM streamld.event WHERE stream_id = s.id AND key >= $9 AND key < $8 OFFSET key_count / 4))
+\endif
+            ) THEN 'checkpoint'
         ELSE 'walk'
     END AS method
     FROM (

@@ -19,7 +19,7 @@ import { listedProblem, problemsOf } from "../../support/status.mjs";
 import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
 import { until, within } from "../../support/wait.mjs";
-import { withWs } from "../../support/websocket.mjs";
+import { WsClient, withWs } from "../../support/websocket.mjs";
 
 const limit = 128 * mebibyte;
 const text = (bytes) => JSON.stringify("x".repeat(bytes - 2));
@@ -168,6 +168,22 @@ describe("under a memory limit", { skip: needsMount() }, () => {
 
     await listedProblem(gateway, "stalled-readers-disconnected");
     assert.equal(await readers(gateway, "sse"), 5);
+  });
+
+  test("a stalled crowd that asks for batches shares them, and leaves room for a large page", async (t) => {
+    const gateway = await startWithLimit(t, limit);
+    await publishBatch(gateway, "jobs", Array(50_000).fill(text(80)));
+    const crowd = await Promise.all(Array.from({ length: 300 }, () => WsClient.open(gateway)));
+    t.after(() => crowd.map((client) => client.terminate()));
+
+    for (const client of crowd) client.socket.pause();
+    process.kill(gateway.pid, "SIGSTOP"); // The gateway then finds all requests together.
+    for (const client of crowd) client.send({ stream: "jobs", after: 0, "@batch": true });
+    process.kill(gateway.pid, "SIGCONT");
+    await untilStalled(gateway, crowd.length);
+
+    assert.ok((await heldBytes(gateway)) < 12 * mebibyte);
+    assert.equal((await call(gateway, "GET", at("jobs", "/events?after=0&limit=1000"))).status, 200);
   });
 
   test("the budget follows memory.high and memory.max", async (t) => {

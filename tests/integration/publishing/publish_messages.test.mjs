@@ -29,6 +29,7 @@ it("each line gets an answer, and an invalid one does not affect the others", as
 
   assert.equal(answer.status, 200);
   assert.deepEqual(outcomesOf(answer), [1, "invalid-request", "invalid-request", "invalid-request", "invalid-parameter", 2, "stream-closed"]);
+  assert.match(answer.json.results[1].detail, /such as \{"@type":"Publish"/);
   assert.deepEqual([answer.json.results[0].ref, answer.json.results[2].ref], ["first", 2]);
 });
 

@@ -125,5 +125,24 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.equal((await costOf(searches)).calls, 1);
     assert.ok((await costOf(pageReads)).rows < 1200);
   });
+
+  await t.test("a prefix of most keys uses the checkpoint, and a narrow one does not", async () => {
+    await sql("DROP TRIGGER skip_row ON streamld.key_checkpoint");
+    await load(20_000, (n) => ({ streamId: "users", key: `u${n}` }));
+    await sql("SELECT streamld.checkpoint_keys(id, 0, 20000, 0) FROM streamld.stream_identity WHERE name = 'users'");
+    const buffersFor = async (prefix, rows) => {
+      await sql("SELECT pg_stat_statements_reset()");
+      assert.equal((await readAll(gateway, "users", { query: `from=latest&key-prefix=${prefix}` })).length, rows);
+      const [{ buffers }] = await sql("SELECT sum(shared_blks_hit + shared_blks_read)::int AS buffers FROM pg_stat_statements WHERE query ~ $1", [
+        searches,
+      ]);
+      return buffers;
+    };
+
+    assert.ok((await buffersFor("u", 20_000)) < 10_000); // A walk needs several for each key.
+    await buffersFor("u77", 111);
+    const { rows } = await costOf(pageReads);
+    assert.ok(rows < 5000, `${rows} rows`);
+  });
   await gateway.stop();
 });

@@ -44,6 +44,7 @@ const sharedFields: Record<string, string> = {
 /** A write that cannot share a request is too long for any group. */
 const lengthOf = (request: Request): number =>
   request["@type"] === "Publish" &&
+  !/^\s|\s$/.test(`${request.idempotencyKey}`) && // A header loses these spaces.
   Object.entries(request).every(
     ([name, value]) => value === undefined || typeof value === sharedFields[name],
   )
@@ -209,6 +210,10 @@ export class HttpLink implements Link {
 
   #publish({ stream, key, isSnapshot, close, tombstone, ...event }: Publish): Promise<Response> {
     const { idempotencyKey, ttl = event.untilDisconnect ? presenceTtlSeconds : undefined } = event;
+    // A URL or a header would turn these into other texts, which unrelated events could share.
+    for (const text of [key, idempotencyKey])
+      if (typeof text === "object" || /[\ud800-\udfff]/u.test(`${text}`))
+        throw new TypeError("key and idempotencyKey must be valid Unicode strings");
     const each = eachForOneEvent(event.contentType);
     const expiry = { ttl, "on-expiry": JSON.stringify(event.onExpiry) };
     const query = queryOf({ key, ...expiry, each, snapshot: isSnapshot, close, tombstone });

@@ -169,7 +169,7 @@ export class Requests {
         : !this.#channel.permits(name) ||
           isHeld ||
           unsettled.has(name) ||
-          (hasBegunRequest && !link?.canJoin?.(request));
+          (hasBegunRequest && !this.#isPaused(request) && !link?.canJoin?.(request));
     this.#hasQueue = true;
     for (const [ref, pending] of requests) {
       const name = nameOf(pending.request);
@@ -180,11 +180,15 @@ export class Requests {
     this.#hasQueue = hasBegunRequest || unsettled.size > 0;
   }
 
+  #isPaused(request: Request): boolean {
+    return request["@type"] === "Publish" && this.#pipelines.mustWait(request.stream);
+  }
+
   /** Returns false if the request has to wait for its pipeline. */
   #transmit(ref: number, pending: Pending): boolean {
     const { request } = pending;
     const stream = isPublish(pending) && nameOf(request);
-    if (stream && this.#pipelines.mustWait(stream)) return false;
+    if (this.#isPaused(request)) return false;
     pending.sentWith = this.#channel.token;
     pending.isSetAside = false;
     this.#channel.link?.send(

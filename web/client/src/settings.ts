@@ -55,6 +55,8 @@ const socketOf = (options: ClientOptions) =>
 
 function transportsOf(options: ClientOptions, base: string): Transport[] {
   const { transport = "auto", shared, ticket } = options;
+  if (!["auto", "websocket", "sse"].includes(transport))
+    throw new TypeError('transport must be "auto", "websocket" or "sse"');
   const isOurs = new URL(base).origin === globalThis.location?.origin; // A browser runs no worker of another origin.
   // These functions can add a credential, and the worker cannot call them.
   const needsPage = ticket || options.fetch || options.WebSocket;
