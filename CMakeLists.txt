@@ -212,7 +212,7 @@ endif()
 set(asio_source store/common/boost_asio_impl.cpp)
 add_library(streamld_store STATIC ${asio_source})
 add_library(streamld::store ALIAS streamld_store)
-streamld_sources(streamld_store -O2 store . common sqlite sqlite/file sqlite/schema sqlite/append sqlite/read sqlite/watch sqlite/retention)
+streamld_sources(streamld_store -O2 store . backend common open sqlite sqlite/file sqlite/schema sqlite/append sqlite/read sqlite/watch sqlite/retention)
 streamld_sources(streamld_store -O1 store postgres postgres/libpq postgres/append postgres/read postgres/watch postgres/retention)
 streamld_sources(streamld_store -Os store transfer sqlite/admin postgres/admin postgres/schema capture sqlite/capture postgres/capture)
 

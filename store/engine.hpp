@@ -6,7 +6,7 @@
 
 #include "store/cursor_verdict.hpp"
 #include "store/event.hpp"
-#include "store/journal.hpp"
+#include "store/backend/journal.hpp"
 #include "store/retention.hpp"
 #include "store/schema_rule.hpp"
 

@@ -6,7 +6,7 @@
 // milliseconds where the name ends in _ms.
 
 #include "store/engine.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

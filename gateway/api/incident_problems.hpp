@@ -3,7 +3,7 @@
 // (docs/operations/monitoring.md). Pure; any thread.
 
 #include "api/status_checks.hpp"
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 #include <vector>
 

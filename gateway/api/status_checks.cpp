@@ -8,7 +8,7 @@
 #include "mirror/status.hpp"
 #include "retention/rule_registry.hpp"
 #include "schemas/schema_registry.hpp"
-#include "store/health.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>

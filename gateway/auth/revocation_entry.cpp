@@ -2,7 +2,7 @@
 
 #include "auth/json_object.hpp"
 #include "base/ascii.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include <limits>
 

@@ -4,7 +4,7 @@
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/units.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 namespace streamld {

@@ -14,7 +14,7 @@
 #include "cli/serve_commands.hpp"
 #include "cli/store/command.hpp"
 #include "config/suggestion.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <algorithm>
 #include <array>

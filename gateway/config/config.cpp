@@ -10,7 +10,7 @@
 #include "hub/fanout.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <algorithm>
 #include <fstream>

@@ -3,7 +3,7 @@
 #include "config/rule_text.hpp"
 #include "config/schema_file.hpp"
 #include "config/table.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <stdexcept>
 

@@ -5,7 +5,7 @@
 #include "base/utc_time.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/message_data.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/encoding.hpp"
 #include "store/common/json_text.hpp"
 

@@ -10,7 +10,7 @@
 #include "encoding/cloud_events.hpp"
 #include "encoding/linked_data.hpp"
 #include "encoding/message_data.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 #include <boost/assert.hpp>

@@ -1,7 +1,7 @@
 #include "hub/view.hpp"
 
 #include "encoding/json_members.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 #include <algorithm>

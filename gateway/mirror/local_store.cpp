@@ -1,7 +1,7 @@
 #include "mirror/local_store.hpp"
 
 #include "hub/fanout.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>

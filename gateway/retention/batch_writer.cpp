@@ -4,7 +4,7 @@
 #include "base/moment.hpp"
 #include "hub/fanout.hpp"
 #include "retention/lookout.hpp"
-#include "store/health.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <algorithm>
 #include <utility>

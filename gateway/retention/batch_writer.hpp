@@ -6,8 +6,8 @@
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"
 #include "retention/rule_registry.hpp"
-#include "store/incident_list.hpp"
-#include "store/retention_store.hpp"
+#include "store/backend/incident_list.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <random>
 #include <span>

@@ -2,7 +2,7 @@
 // What a rule wants of a stream at a moment. Moments are milliseconds since 1970. Pure; any thread.
 
 #include "retention/outage_watch.hpp"
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <cstdint>
 #include <limits>

@@ -2,7 +2,7 @@
 
 #include "base/moment.hpp"
 #include "retention/rule_metrics.hpp"
-#include "store/health.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <algorithm>
 #include <exception>

@@ -4,7 +4,7 @@
 // published after the rule was changed. One per process, on the main thread's loop.
 //
 // A stream is due when its rule next requires a change, and at once after a publish or a change of
-// its rule. The keeper processes up to 256 due streams together, through store/retention_store.hpp:
+// its rule. The keeper processes up to 256 due streams together, through store/backend/retention_store.hpp:
 //
 // 1. One query reads their bounds, their own rules, and what the limits need, such as the time of
 //    the oldest event. A `bytes` limit needs further queries for the payload sizes, and so does

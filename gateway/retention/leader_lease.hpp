@@ -9,7 +9,7 @@
 // lock.
 
 #include "retention/settings.hpp"
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <chrono>
 

@@ -1,7 +1,7 @@
 #include "schemas/compiled_rule.hpp"
 
 #include "base/text_file.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include <algorithm>
 #include <stdexcept>

@@ -11,7 +11,7 @@
 #include "server/mirror_thread.hpp"
 #include "server/revocation_follower.hpp"
 #include "server/store_start.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <boost/asio/post.hpp>
 

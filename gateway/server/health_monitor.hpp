@@ -5,7 +5,7 @@
 
 #include "api/incident_problems.hpp"
 #include "base/periodic_task.hpp"
-#include "store/health.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <vector>
 

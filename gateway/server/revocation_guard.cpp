@@ -1,7 +1,7 @@
 #include "server/revocation_guard.hpp"
 
 #include "base/log.hpp"
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>

@@ -3,8 +3,8 @@
 #include "base/log.hpp"
 #include "config/control_groups.hpp"
 #include "server/service_manager.hpp"
-#include "store/open_store.hpp"
-#include "store/write_cache.hpp"
+#include "store/open/open_store.hpp"
+#include "store/backend/write_cache.hpp"
 
 #include <cstdlib>
 #include <string>

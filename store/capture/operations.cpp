@@ -4,7 +4,7 @@
 #include "store/capture/history.hpp"
 #include "store/capture/load_lease.hpp"
 #include "store/capture/planner.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "store/postgres/capture/database.hpp"
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/capture/database.hpp"

@@ -1,6 +1,6 @@
 #include "store/common/fingerprint.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/encoding.hpp"
 
 #include <array>

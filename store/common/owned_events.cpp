@@ -1,6 +1,6 @@
 #include "store/common/owned_events.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include <algorithm>
 #include <iterator>

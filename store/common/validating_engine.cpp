@@ -3,10 +3,10 @@
 #include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
 #include "store/errors.hpp"
-#include "store/health.hpp"
-#include "store/read_priority.hpp"
-#include "store/retention_store.hpp"
-#include "store/write_cache.hpp"
+#include "store/backend/store_health.hpp"
+#include "store/backend/read_priority.hpp"
+#include "store/backend/retention_store.hpp"
+#include "store/backend/write_cache.hpp"
 
 #include <algorithm>
 

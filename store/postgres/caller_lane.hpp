@@ -3,10 +3,10 @@
 // connection there. Each view of the engine owns one, which has the priority of its reads and
 // records its failures. look_up() and write() may be called from any thread.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
-#include "store/read_priority.hpp"
+#include "store/backend/read_priority.hpp"
 
 #include <functional>
 #include <type_traits>

@@ -4,7 +4,7 @@
 // the order of their dependencies. Functions run on the loop unless they say otherwise.
 
 #include "store/common/closer.hpp"
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/postgres/admin/health_checks.hpp"
 #include "store/postgres/append/appender.hpp"
 #include "store/postgres/append/transaction.hpp"

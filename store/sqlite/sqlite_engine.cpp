@@ -1,8 +1,8 @@
 #include "store/sqlite/sqlite_engine.hpp"
 
 #include "store/common/closer.hpp"
-#include "store/common/silent_observer.hpp"
-#include "store/health.hpp"
+#include "store/backend/silent_observer.hpp"
+#include "store/backend/store_health.hpp"
 #include "store/sqlite/append/consumer_offsets.hpp"
 #include "store/sqlite/append/publish.hpp"
 #include "store/sqlite/append/transaction.hpp"
@@ -19,7 +19,7 @@
 #include "store/sqlite/watch/restore_marker.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 #include "store/sqlite/writer.hpp"
-#include "store/write_cache.hpp"
+#include "store/backend/write_cache.hpp"
 
 #include <sqlite3.h>
 

@@ -1,7 +1,7 @@
 // An export scans each table once, in the order of stream names, and merges the rows.
 
 #include "store/common/fingerprint.hpp"
-#include "store/moving.hpp"
+#include "store/transfer/moving.hpp"
 #include "store/transfer/carrier.hpp"
 #include "store/transfer/export_file.hpp"
 #include "store/transfer/safeguards.hpp"

@@ -3,7 +3,7 @@
 // has no entries of its own. The target keeps its journal epoch, and records the source as an
 // origin. Positions of an origin are valid up to the last imported entry. Pure; any thread.
 
-#include "store/journal.hpp"
+#include "store/backend/journal.hpp"
 
 #include <string_view>
 

@@ -2,7 +2,7 @@
 // Safeguards are the keys of the metadata table that an export carries, because losing them would
 // expose data. Each is a prefix followed by the name of a stream or a template. Pure; any thread.
 
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <string_view>
 

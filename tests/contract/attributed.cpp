@@ -1,6 +1,6 @@
 // What was stored with attributes is read as it was published: by the library, and by SQL.
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include "contract/contract_case.hpp"
 

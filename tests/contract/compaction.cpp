@@ -1,7 +1,7 @@
 // Trims that keep the newest event of each key.
 
 #include "contract/life_verbs.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 #include "store/store.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"

@@ -1,6 +1,6 @@
 #include "contract/engines.hpp"
 
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/postgres_server.hpp"

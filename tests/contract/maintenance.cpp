@@ -1,8 +1,8 @@
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include "contract/engines.hpp"
 #include "store/common/epoch.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"

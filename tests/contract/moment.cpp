@@ -1,7 +1,7 @@
 // When an event was stored, to the millisecond, and finding one by that.
 
 #include "contract/contract_case.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "contract/life_verbs.hpp"
 #include "store/common/epoch.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <sstream>
 

@@ -3,7 +3,7 @@
 // Deletions beside other transactions, who hears of them, and what they leave in the tables.
 
 #include "contract/postgres_lives.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 #include "support/postgres_server.hpp" // By this CMake skips the suite where there is none.
 
 #include <future>

@@ -3,7 +3,7 @@
 // The SQL functions for rules, keys and idempotent publishing, used together with an engine.
 
 #include "contract/life_verbs.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/postgres_server.hpp"
 #include "support/store_fixture.hpp"

@@ -3,7 +3,7 @@
 // The journal where transactions overlap, and what keeps it small.
 
 #include "contract/postgres_lives.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 #include "store/postgres/epochs.hpp"
 #include "support/postgres_server.hpp" // By this CMake skips the suite where there is none.
 

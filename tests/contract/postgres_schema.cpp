@@ -2,7 +2,7 @@
 
 // The schema in the database: who brings it there, which databases are fit, what each role may do.
 
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/postgres_server.hpp"
 #include "support/store_fixture.hpp"

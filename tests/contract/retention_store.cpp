@@ -1,6 +1,6 @@
 // The batch operations with which a gateway applies retention rules.
 
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include "contract/life_verbs.hpp"
 #include "store/capture/operations.hpp"

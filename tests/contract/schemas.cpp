@@ -1,7 +1,7 @@
 // The store keeps JSON Schemas, and tells when they have changed.
 
 #include "contract/life_verbs.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <sstream>
 

@@ -2,7 +2,7 @@
 
 // Copies of a file that others write to, and take into account, while they are made.
 
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"
 #include "support/temp_dir.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 // A SQLite file with an engine and another program on it.
 
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"
 #include "support/temp_dir.hpp"

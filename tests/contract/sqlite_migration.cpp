@@ -4,8 +4,8 @@
 
 #include "contract/life_verbs.hpp"
 #include "contract/sqlite_format_1.hpp"
-#include "store/attributed.hpp"
-#include "store/maintenance.hpp"
+#include "store/common/attributed.hpp"
+#include "store/open/maintenance.hpp"
 #include "support/temp_dir.hpp"
 
 #include <future>

@@ -4,7 +4,7 @@
 
 #include "contract/life_verbs.hpp"
 #include "contract/sqlite_life_file.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/sqlite/staging.hpp"
 
 #include <random>

@@ -102,7 +102,7 @@ FENCED = {
 }
 
 # What stands above the engines in store/, so that no arrow runs back up.
-ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
+ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open/open_store.hpp", "store/open/maintenance.hpp", "store/store.hpp"}
 
 # These files connect the directories of an engine, whose other files may not include them.
 ENGINE_TOP = re.compile(r"store/(postgres/(postgres_engine|engine_core)|sqlite/(sqlite_engine|writer))\.[ch]pp")
@@ -121,7 +121,7 @@ READS_BY_NUMBER = re.compile(
 SHARED_TEXT = {f"store/common/{name}.hpp" for name in ("byte_search", "encoding", "file_kind", "json_text")}
 
 # The only ones that name a concrete engine.
-NAME_ENGINES = {"store/capture/operations.cpp", "store/open_store.cpp", "store/maintenance.cpp"}
+NAME_ENGINES = {"store/capture/operations.cpp", "store/open/open_store.cpp", "store/open/maintenance.cpp"}
 
 # The operations that api/ may call on the shared engine. All others are reads, which go through the shard's read_queue.
 UNLIMITED_OPERATIONS = {
@@ -207,7 +207,7 @@ def self_check():
         ("gateway/api/streams/a.cpp", '"api/http_reads/a.hpp"'), ("gateway/hub/hub.cpp", '"api/read/live_read.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/postgres/reader.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/sqlite/reader.hpp"'),
-        ("store/postgres/reader.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/open_store.hpp"'),
+        ("store/postgres/reader.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/open/open_store.hpp"'),
         ("gateway/hub/hub.cpp", '"hub/pattern/a.hpp"'), ("gateway/encoding/a.cpp", '"hub/hub.hpp"'),
         ("gateway/config/a.cpp", '"server/a.hpp"'), ("gateway/server/a.cpp", '"cli/a.hpp"'),
         ("gateway/http_client/a.cpp", '"config/a.hpp"'), ("gateway/api/exchange/a.cpp", '"api/read/a.hpp"'),
@@ -222,7 +222,7 @@ def self_check():
         ("store/postgres/read/a.cpp", '"store/postgres/engine_core.hpp"'),
     ]
     good = [
-        ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
+        ("store/open/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
         ("store/sqlite/a.cpp", '"store/event.hpp"'),
         ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/stream/cursor.hpp"'),
         ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"cli/commands.hpp"'),

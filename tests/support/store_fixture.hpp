@@ -3,7 +3,7 @@
 // what it was told.
 
 #include "store/engine.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/run_loop.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -10,7 +10,7 @@
 #include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
 #include "base/utf8.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -3,8 +3,8 @@
 #include "api/read/replica_wait.hpp"
 #include "base/moment.hpp"
 #include "retention/pattern_guard.hpp"
-#include "store/attributed.hpp"
-#include "store/retention_store.hpp"
+#include "store/common/attributed.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -9,7 +9,7 @@
 #include "base/percent_encoding.hpp"
 #include "base/text_file.hpp"
 #include "encoding/cloud_event_rules.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/encoding.hpp"
 #include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"

@@ -10,7 +10,7 @@
 #include "base/utf8.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/json_members.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 #include <algorithm>

@@ -7,7 +7,7 @@
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 #include "encoding/json_members.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 #include <algorithm>

@@ -22,7 +22,7 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "retention/leases.hpp"
-#include "store/read_priority.hpp"
+#include "store/backend/read_priority.hpp"
 
 #include <atomic>
 #include <functional>

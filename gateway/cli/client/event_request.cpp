@@ -3,7 +3,7 @@
 #include "base/percent_encoding.hpp"
 #include "http_client/json_body.hpp"
 #include "store/capture/plan.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <boost/json/serialize.hpp>
 

@@ -2,8 +2,8 @@
 
 #include "server/store_start.hpp"
 #include "store/common/secret.hpp"
-#include "store/maintenance.hpp"
-#include "store/open_store.hpp"
+#include "store/open/maintenance.hpp"
+#include "store/open/open_store.hpp"
 
 #include <array>
 #include <cerrno>

@@ -4,7 +4,7 @@
 #include "cli/store/command.hpp"
 #include "store/capture/operations.hpp"
 #include "store/errors.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <algorithm>
 #include <iostream>

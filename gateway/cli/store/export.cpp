@@ -2,7 +2,7 @@
 #include "cli/common/progress_line.hpp"
 #include "cli/common/standard_streams.hpp"
 #include "cli/store/command.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <cerrno>
 #include <iostream>

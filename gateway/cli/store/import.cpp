@@ -1,6 +1,6 @@
 #include "cli/common/progress_line.hpp"
 #include "cli/store/command.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <iostream>
 #include <unistd.h>

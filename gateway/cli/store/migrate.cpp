@@ -1,7 +1,7 @@
 #include "cli/common/progress_line.hpp"
 #include "cli/store/command.hpp"
 #include "server/store_start.hpp"
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
 #include <iostream>
 #include <unistd.h>

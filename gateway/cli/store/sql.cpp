@@ -1,5 +1,5 @@
 #include "cli/store/command.hpp"
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <iostream>
 #include <string>

@@ -1,8 +1,8 @@
 #include "base/printable.hpp"
 #include "cli/common/progress_line.hpp"
 #include "cli/store/command.hpp"
-#include "store/maintenance.hpp"
-#include "store/open_store.hpp"
+#include "store/open/maintenance.hpp"
+#include "store/open/open_store.hpp"
 
 #include <iostream>
 

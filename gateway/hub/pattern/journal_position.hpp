@@ -1,5 +1,5 @@
 #pragma once
-// A reader's place in any set of streams: one in the store's journal (store/journal.hpp). Clients
+// A reader's place in any set of streams: one in the store's journal (store/backend/journal.hpp). Clients
 // see it as a short text that they do not look into. Values; any thread.
 
 #include "store/event.hpp"

@@ -2,8 +2,8 @@
 
 #include "base/job_log.hpp"
 #include "base/nothrow.hpp"
-#include "store/health.hpp"
-#include "store/read_priority.hpp"
+#include "store/backend/store_health.hpp"
+#include "store/backend/read_priority.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

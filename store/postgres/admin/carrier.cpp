@@ -2,7 +2,7 @@
 
 #include "store/common/expiry_batch.hpp"
 #include "store/common/refusals.hpp"
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/options.hpp"
 #include "store/postgres/admin/transfer_reader.hpp"
 #include "store/postgres/append/event_columns.hpp"

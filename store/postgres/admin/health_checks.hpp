@@ -1,9 +1,9 @@
 #pragma once
-// The checks of store/health.hpp on Postgres. While a check waits for a lock, a second connection
+// The checks of store/backend/store_health.hpp on Postgres. While a check waits for a lock, a second connection
 // finds the session that holds it. This class also asks the server whether overdue commits are
 // still running. The engine owns it. Runs on the engine's loop.
 
-#include "store/health.hpp"
+#include "store/backend/store_health.hpp"
 #include "store/postgres/capture/relay.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"

@@ -1,6 +1,6 @@
 #include "store/postgres/admin/transfer_reader.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/json_text.hpp"
 
 #include <array>

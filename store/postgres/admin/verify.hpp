@@ -1,7 +1,7 @@
 #pragma once
 // Is a Postgres store whole? Reads it as it is at one moment, and changes nothing.
 
-#include "store/verify_report.hpp"
+#include "store/transfer/verify_report.hpp"
 
 #include <string>
 

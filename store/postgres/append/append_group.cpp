@@ -1,6 +1,6 @@
 #include "store/postgres/append/append_group.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/refusals.hpp"
 #include "store/postgres/append/event_columns.hpp"
 

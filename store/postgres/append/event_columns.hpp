@@ -14,7 +14,7 @@ struct content_columns {
     array_builder attributes{type_oid::text};
     array_builder json_wrappers{type_oid::boolean};
 
-    /// Splits a wrapper (store/attributed.hpp) if a read can reproduce it exactly.
+    /// Splits a wrapper (store/common/attributed.hpp) if a read can reproduce it exactly.
     void add(std::string_view content_type, std::string_view payload);
 
     /// Appends the four arrays to the statement's parameters.

@@ -3,7 +3,7 @@
 // Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
 
 #include "store/common/refusals.hpp"
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/postgres/append/append_queue.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

@@ -4,7 +4,7 @@
 // so that a stream held for long delays neither the main lane nor, for more than that while,
 // another held stream. Publishes past their deadline are refused. The engine's loop.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/options.hpp"
 #include "store/postgres/append/group_commit.hpp"
 #include "store/postgres/engine_loop.hpp"

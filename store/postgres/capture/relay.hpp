@@ -5,7 +5,7 @@
 // engine owns it. Runs on the engine's loop.
 
 #include "store/capture/status.hpp"
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"

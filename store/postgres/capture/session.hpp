@@ -4,7 +4,7 @@
 // Blocking; one thread.
 
 #include "store/capture/database.hpp"
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #include "store/postgres/libpq/blocking_connection.hpp"
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>

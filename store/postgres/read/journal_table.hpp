@@ -1,5 +1,5 @@
 #pragma once
-// The journal (store/journal.hpp): publishers only queue their entries, so a reader first has
+// The journal (store/backend/journal.hpp): publishers only queue their entries, so a reader first has
 // positions given to those that have committed. See sql/tables.sql. The engine's loop.
 
 #include "store/postgres/caller_lane.hpp"

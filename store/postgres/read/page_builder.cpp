@@ -1,6 +1,6 @@
 #include "store/postgres/read/page_builder.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/postgres/stream_table.hpp"
 
 #include <algorithm>

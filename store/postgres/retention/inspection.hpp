@@ -1,9 +1,9 @@
 #pragma once
-// The reads of store/retention_store.hpp, with one query for each batch. The functions run on the
+// The reads of store/backend/retention_store.hpp, with one query for each batch. The functions run on the
 // engine's loop, and throw store::error.
 
 #include "store/postgres/libpq/connection.hpp"
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 
 namespace streamld::store::postgres {
 

@@ -1,5 +1,5 @@
 -- Returns the size of each event in these ranges, without fetching its payload.
--- The numbers are the lengths of the punctuation in the two wrappers of store/attributed.hpp.
+-- The numbers are the lengths of the punctuation in the two wrappers of store/common/attributed.hpp.
 PREPARE payload_sizes (text[], bigint[], bigint[]) AS
 SELECT u.place - 1, e.size
 FROM unnest($1, $2, $3) WITH ORDINALITY AS u (name, after, through, place)

@@ -1,4 +1,4 @@
--- Returns the index and a row_lifetime (store/retention_store.hpp) for the first events of each range. The search for the
+-- Returns the index and a row_lifetime (store/backend/retention_store.hpp) for the first events of each range. The search for the
 -- next event of a key has the form of is_superseded(), which only the index event_key can serve.
 PREPARE row_lifetimes (text[], bigint[], bigint[], bigint) AS
 SELECT u.place - 1, e.sequence, e.moment, e.replaced_by

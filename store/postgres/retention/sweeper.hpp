@@ -3,7 +3,7 @@
 // which deletes the rows of trimmed events and deleted streams. The tasks are stored in the
 // database, so they survive a crash and any gateway can do them. Runs on the engine's loop.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 #include "store/postgres/watch/restore_detector.hpp"

@@ -1,6 +1,6 @@
 #include "store/postgres/schema/migrate.hpp"
 
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/postgres/schema/schema.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"

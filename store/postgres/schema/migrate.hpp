@@ -4,7 +4,7 @@
 
 #include "store/engine.hpp"
 #include "store/options.hpp"
-#include "store/schema_state.hpp"
+#include "store/transfer/schema_state.hpp"
 
 #include <string>
 

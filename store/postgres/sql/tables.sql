@@ -64,7 +64,7 @@ CREATE TABLE streamld.event (
     key text COLLATE "C",
     payload bytea NOT NULL,
     millisecond smallint,                       -- Within created_at; NULL if unknown.
-    attributes text,                            -- JSON members without braces; see store/attributed.hpp.
+    attributes text,                            -- JSON members without braces; see store/common/attributed.hpp.
     has_json_wrapper boolean,                   -- Which of that header's wrappers the event has; NULL without attributes.
     PRIMARY KEY (stream_id, sequence)
 )
@@ -185,7 +185,7 @@ CREATE TABLE streamld.schema_rule (
 
 -- ---------------------------------------------------------------- journal and sweeper tables
 
--- The journal orders the events of all streams (store/journal.hpp). Assigning positions at commit would need one lock for
+-- The journal orders the events of all streams (store/backend/journal.hpp). Assigning positions at commit would need one lock for
 -- all publishers. They only queue their entries instead, and a gateway assigns positions to those that have committed.
 CREATE SEQUENCE streamld.journal_serial;
 

@@ -12,7 +12,7 @@
 // gateway, change_listener passes them to the fanout, which wakes each tail_follower and, for
 // patterns, journal_follower. Runs on the engine's loop.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/options.hpp"
 #include "store/postgres/watch/known_heads.hpp"
 #include "store/postgres/watch/notifier.hpp"

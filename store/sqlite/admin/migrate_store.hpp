@@ -2,7 +2,7 @@
 // Brings a store's tables up to date without serving it.
 
 #include "store/job.hpp"
-#include "store/schema_state.hpp"
+#include "store/transfer/schema_state.hpp"
 
 #include <string>
 

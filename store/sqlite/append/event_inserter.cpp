@@ -1,6 +1,6 @@
 #include "store/sqlite/append/event_inserter.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/sqlite/file/bulk_insert.hpp"
 
 #include <sqlite3.h>

@@ -6,7 +6,7 @@
 // is already copied. The same thread removes planner statistics of the store's tables (see
 // statistics.hpp).
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/file/next_checkpoint.hpp"
 #include "store/sqlite/file/space_reserve.hpp"

@@ -4,7 +4,7 @@
 // pages make up for it, so they never use the space that a trim needs. The size depends only on the
 // disk's capacity, so a restart does not change it. Any thread.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 #include <atomic>
 #include <cstdint>

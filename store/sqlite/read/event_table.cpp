@@ -131,7 +131,7 @@ event_page read_events(connection& db, const stream_row& stream, const read_requ
 
 row_scope query_sizes(connection& db, std::int64_t after, std::int64_t through) {
     // octet_length() does not read the payload, but the system's SQLite may lack it. The numbers
-    // are the lengths of the punctuation in the two wrappers of store/attributed.hpp.
+    // are the lengths of the punctuation in the two wrappers of store/common/attributed.hpp.
     static const std::string size = sqlite3_libversion_number() >= 3'043'000
                                         ? "octet_length(payload)"
                                         : "length(CAST(payload AS BLOB))";

@@ -1,9 +1,9 @@
 #pragma once
-// The journal of store/journal.hpp. The rows of trimmed events and deleted streams are dead: reads
+// The journal of store/backend/journal.hpp. The rows of trimmed events and deleted streams are dead: reads
 // omit them, and the sweeper cycles through the table to delete them. The functions run in the
 // caller's transaction, on the connection's thread.
 
-#include "store/journal.hpp"
+#include "store/backend/journal.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {

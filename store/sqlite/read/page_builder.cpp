@@ -1,6 +1,6 @@
 #include "store/sqlite/read/page_builder.hpp"
 
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>

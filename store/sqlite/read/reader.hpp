@@ -2,7 +2,7 @@
 // A read-only connection. Each read is one short transaction, and its result is durable before the
 // caller gets it. One worker thread uses a reader at a time.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/stream_table.hpp"
 

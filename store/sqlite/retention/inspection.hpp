@@ -1,7 +1,7 @@
 #pragma once
-// The reads of store/retention_store.hpp. They run in the caller's transaction, on its thread.
+// The reads of store/backend/retention_store.hpp. They run in the caller's transaction, on its thread.
 
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {

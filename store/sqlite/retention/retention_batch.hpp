@@ -1,7 +1,7 @@
 #pragma once
 // Trims and deletions, alone or in a batch. They hide rows, which the sweeper deletes later.
 
-#include "store/retention_store.hpp"
+#include "store/backend/retention_store.hpp"
 #include "store/sqlite/append/write_transaction.hpp"
 
 namespace streamld::store::sqlite {

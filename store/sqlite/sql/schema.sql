@@ -112,7 +112,7 @@ CREATE TABLE streamld_idempotency (
 -- Finds the idempotency keys of trimmed events.
 CREATE INDEX streamld_idempotency_last ON streamld_idempotency (stream, last);
 
--- See store/journal.hpp. kind is 0 for the events after `previous` through `head`, 1 for a close, and 2 for a deletion.
+-- See store/backend/journal.hpp. kind is 0 for the events after `previous` through `head`, 1 for a close, and 2 for a deletion.
 -- previous_position links the rows of a stream. The newest row is never deleted, so no position is used twice.
 CREATE TABLE streamld_journal (
     position INTEGER PRIMARY KEY,
@@ -239,7 +239,7 @@ WHERE s.staged_count > 0 AND e.slot IN (
         WHERE chain.slot > 0)
     SELECT slot FROM chain);
 
--- These two views put an event that has attributes into the wrapper of store/attributed.hpp.
+-- These two views put an event that has attributes into the wrapper of store/common/attributed.hpp.
 CREATE VIEW streamld_wrapped_event AS
 SELECT id, key, is_snapshot,
     iif(attributes IS NULL, content_type,
@@ -370,7 +370,7 @@ BEGIN
     DELETE FROM streamld_spare_id WHERE is_swept = 1 AND id = last_insert_rowid();
 END;
 
--- Splits an event that was stored in the wrapper of store/attributed.hpp into its columns. `bytes` is its payload as a
+-- Splits an event that was stored in the wrapper of store/common/attributed.hpp into its columns. `bytes` is its payload as a
 -- BLOB, and `is_json` tells the two forms apart. A malformed wrapper stays as it is.
 CREATE VIEW streamld_unwrap (id, bytes, is_json) AS SELECT NULL, NULL, NULL;
 

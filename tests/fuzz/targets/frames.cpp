@@ -7,7 +7,7 @@
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
 #include "http_client/event_stream.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/encoding.hpp"
 #include "store/common/json_text.hpp"
 #include "store/transfer/records.hpp"

@@ -14,7 +14,7 @@
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
 #include "net/head_parser.hpp"
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 #include "store/common/validation.hpp"
 
 namespace streamld::fuzz {

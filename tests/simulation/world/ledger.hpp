@@ -51,7 +51,7 @@ struct era {
     std::string epoch; // The journal's.
     std::map<std::string, stream_log> streams;
     std::vector<store::journal_entry> journal; // Positions count from 1.
-    std::set<std::int64_t> kept_entries;       // The others are left out (store/journal.hpp).
+    std::set<std::int64_t> kept_entries;       // The others are left out (store/backend/journal.hpp).
 };
 
 /// A time during which a captured stream differs from its table.

@@ -1,5 +1,5 @@
 #pragma once
-// What an engine answers to each read, by the rules of store/engine.hpp and store/journal.hpp.
+// What an engine answers to each read, by the rules of store/engine.hpp and store/backend/journal.hpp.
 
 #include "simulation/world/ledger.hpp"
 

@@ -1,6 +1,6 @@
 #include "hub/reads/latest_reads.hpp"
 
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "support/gateway/shard_loop.hpp"
 #include "support/temp_dir.hpp"
 

@@ -1,4 +1,4 @@
-#include "store/attributed.hpp"
+#include "store/common/attributed.hpp"
 
 #include "store/common/json_text.hpp"
 

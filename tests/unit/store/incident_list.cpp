@@ -1,4 +1,4 @@
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 #include "support/store_fixture.hpp"
 

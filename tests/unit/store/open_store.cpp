@@ -1,6 +1,6 @@
 // URLs of stores: what is wrong with one, and what of it may be shown.
 
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include <boost/test/unit_test.hpp>
 

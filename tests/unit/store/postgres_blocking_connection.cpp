@@ -1,6 +1,6 @@
 // engines: postgres
 
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 #include "support/postgres_server.hpp"
 

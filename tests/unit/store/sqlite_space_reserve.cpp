@@ -1,6 +1,6 @@
 // Disk space that is held beside a database.
 
-#include "store/common/silent_observer.hpp"
+#include "store/backend/silent_observer.hpp"
 #include "store/sqlite/file/space_reserve.hpp"
 #include "support/temp_dir.hpp"
 

@@ -127,7 +127,7 @@ BEGIN
 END
 $$;
 
--- Implements journal_request (store/journal.hpp). Returns at most p_count entries, followed by a row without `kind` whose
+-- Implements journal_request (store/backend/journal.hpp). Returns at most p_count entries, followed by a row without `kind` whose
 -- `place` says how far the journal was searched. With a higher ROWS, the caller's subqueries could trigger JIT compilation.
 CREATE OR REPLACE FUNCTION streamld.read_entries(
     p_after bigint, p_prefix text, p_count bigint, p_wanted_streams text[], p_wanted_prefixes text[], p_with_deletions boolean

@@ -67,7 +67,7 @@ BEGIN
 END
 $$;
 
--- Splits the wrapper of store/attributed.hpp. Returns the arguments unchanged unless wrap() would reproduce them.
+-- Splits the wrapper of store/common/attributed.hpp. Returns the arguments unchanged unless wrap() would reproduce them.
 CREATE OR REPLACE FUNCTION streamld.split_attributes(
     INOUT content_type text, INOUT payload bytea, OUT attributes text, OUT has_json_wrapper boolean
 )

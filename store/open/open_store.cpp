@@ -1,4 +1,4 @@
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 
 #include "store/common/validating_engine.hpp"
 #include "store/postgres/postgres_engine.hpp"

@@ -1,4 +1,4 @@
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 #include <algorithm>
 #include <utility>

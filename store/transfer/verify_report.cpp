@@ -1,4 +1,4 @@
-#include "store/verify_report.hpp"
+#include "store/transfer/verify_report.hpp"
 
 namespace streamld::store {
 

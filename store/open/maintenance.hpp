@@ -6,9 +6,9 @@
 // files; errc::closed where the watch stopped the job.
 
 #include "store/job.hpp"
-#include "store/moving.hpp"
-#include "store/schema_state.hpp"
-#include "store/verify_report.hpp"
+#include "store/transfer/moving.hpp"
+#include "store/transfer/schema_state.hpp"
+#include "store/transfer/verify_report.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,6 @@
-#include "store/maintenance.hpp"
+#include "store/open/maintenance.hpp"
 
-#include "store/open_store.hpp"
+#include "store/open/open_store.hpp"
 #include "store/postgres/admin/carrier.hpp"
 #include "store/postgres/admin/verify.hpp"
 #include "store/postgres/epochs.hpp"

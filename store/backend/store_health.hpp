@@ -2,7 +2,7 @@
 // How a gateway finds out whether work that has failed would succeed now. Both built-in engines
 // implement it. This header is not installed. The calling conventions are those of engine.hpp.
 
-#include "store/incident_list.hpp"
+#include "store/backend/incident_list.hpp"
 
 namespace streamld::store {
 
