@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace streamld::store {
@@ -31,8 +32,8 @@ struct open_options {
     // Opening a store in an older format migrates it, provided that no other gateway can be using
     // it. Otherwise, or if this is false, the open fails with errc::foreign.
     bool may_migrate = true;
-    job_watch migration_watch;                    // See migrate() in maintenance.hpp.
-    std::chrono::milliseconds fast_commit_max{1}; // Has no effect.
+    job_watch migration_watch;              // Receives the progress of a migration.
+    std::size_t cache_bytes_max = SIZE_MAX; // Lowers the size of the cache of SQLite's writer.
     // False leaves it to the next program to detect an earlier restore, and writes no marker.
     bool checks_restore_marker = true;
 };

@@ -25,8 +25,7 @@ struct schema_rule {
 struct schema_rules {
     std::int64_t version = 0;       // Another one after each change, whoever made it.
     std::vector<schema_rule> rules; // In byte order of names.
-    /// One for each rule, new whenever that rule is written. Their sum is the version. Empty if the
-    /// engine does not implement engine::schema_of().
+    /// One for each rule, new whenever that rule is written. Their sum is the version.
     std::vector<std::int64_t> stamps = {};
 };
 

@@ -4,6 +4,7 @@
 #include "store/common/owned_events.hpp"
 #include "store/common/read_verdict.hpp"
 #include "store/common/validation.hpp"
+#include "store/open/open_store.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -117,7 +118,9 @@ public:
     }
 
     const std::chrono::milliseconds operation_timeout;
-    std::unique_ptr<engine> inner; // Set once, right after the construction.
+    // These two are set once, right after the construction.
+    std::unique_ptr<backend> inner;
+    std::optional<engine> checked;
 
 private:
     void wake(const std::string& stream) {
@@ -314,7 +317,7 @@ awaitable<subscription> stream::subscribe_latest() {
     request.stream = name_;
     request.offsets_max = static_cast<std::size_t>(offset_max);
     const auto deadline = store_->impl_->deadline();
-    latest_offsets found = co_await store_->raw().find_latest(std::move(request), deadline);
+    latest_offsets found = co_await store_->impl_->inner->find_latest(std::move(request), deadline);
     subscription made(*store_, name_, 0, std::move(found.bounds.epoch));
     made.latest_.assign(found.offsets.rbegin(), found.offsets.rend());
     made.latest_through_ = found.bounds.head;
@@ -322,7 +325,7 @@ awaitable<subscription> stream::subscribe_latest() {
     made.move_behind(0);
     if (found.bounds.floor() == 0) co_return made;
     std::vector<std::string> names(1, name_);
-    const auto heads = co_await store_->raw().deleted_heads(std::move(names), deadline);
+    const auto heads = co_await store_->impl_->inner->deleted_heads(std::move(names), deadline);
     made.may_lack_rows_ = found.bounds.floor() != heads.front();
     co_return made;
 }
@@ -371,6 +374,7 @@ event_store::~event_store() {
 std::unique_ptr<event_store> event_store::open(const std::string& url, store_options options) {
     auto inner = std::make_unique<impl>(options.operation_timeout);
     inner->inner = open_engine(url, options.engine, inner.get());
+    inner->checked.emplace(*inner->inner);
     return std::unique_ptr<event_store>(new event_store(std::move(inner)));
 }
 
@@ -429,7 +433,7 @@ awaitable<void> event_store::close() {
 }
 
 engine& event_store::raw() noexcept {
-    return *impl_->inner;
+    return *impl_->checked;
 }
 
 } // namespace streamld::store

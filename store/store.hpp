@@ -6,7 +6,7 @@
 // milliseconds where the name ends in _ms.
 
 #include "store/engine.hpp"
-#include "store/open/open_store.hpp"
+#include "store/options.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -85,8 +85,8 @@ public:
     read_from_consumer(std::string consumer, std::size_t limit);
 
     /// The first event that was stored at this moment (milliseconds since 1970) or later, by the
-    /// clock of the store, which may have been set back; engine.hpp says what holds then. head + 1
-    /// where there is none yet.
+    /// clock of the store, which may have been set back; the result is then any event that directly
+    /// follows an older one. head + 1 where there is none yet.
     boost::asio::awaitable<offset_t> first_since(std::int64_t moment);
 
     /// Keeps how far a consumer has come. A lower offset than the saved one changes nothing.
@@ -140,10 +140,10 @@ struct store_options {
 /// A caller's io_context may be destroyed before the store, as soon as its calls have returned.
 class event_store {
 public:
-    /// `url`: see open_engine(). Opens, checks and migrates the store, and blocks meanwhile: on
-    /// Postgres for up to postgres_options::start_patience (15 s) while the database is away, on
-    /// SQLite for up to open_options::busy_timeout (10 s) while another program has the file's
-    /// lock. Throws store::error: errc::foreign for what is not a store of streamld.
+    /// `url` is sqlite:PATH or postgres://... Opens, checks and migrates the store, and blocks
+    /// meanwhile: on Postgres for up to postgres_options::start_patience (15 s) while the database
+    /// is away, on SQLite for up to open_options::busy_timeout (10 s) while another program has the
+    /// file's lock. Throws store::error: errc::foreign for what is not a store of streamld.
     [[nodiscard]] static std::unique_ptr<event_store>
     open(const std::string& url, store_options options = {});
     ~event_store();

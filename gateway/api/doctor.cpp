@@ -45,10 +45,11 @@ answer_t echo_request(exchange& request) {
     std::string headers;
     json_object arrived(headers);
     for (const std::string_view name : echoed_headers)
-        if (const auto value = request.header(name)) arrived.text(name, mask_non_ascii(*value));
+        if (const auto value = request.header(name))
+            arrived.text(name, replace_invalid_utf8(*value));
     // Only its scheme: what follows is a secret.
     if (const auto value = request.header("Authorization"))
-        arrived.text("Authorization", mask_non_ascii(value->substr(0, value->find(' '))));
+        arrived.text("Authorization", replace_invalid_utf8(value->substr(0, value->find(' '))));
     // These identify the proxy. Their values are omitted, because they can name internal hosts.
     for (const std::string_view name : {"X-Forwarded-Server", "X-Real-IP"})
         if (request.header(name)) arrived.text(name, "");

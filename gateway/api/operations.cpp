@@ -8,6 +8,7 @@
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
 #include "mirror/status.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <ctime>
 

@@ -282,9 +282,7 @@ void add_memory_problem(status_problems& found, const shared_limits& limits) {
 
 /// These checks use only the gateway's memory, so they also work while the store is unavailable.
 status_problems known_problems(shared_services& shared, const access& rights) {
-    status_problems found;
-    if (store::store_health* const health = store::health_of(shared.engine))
-        found = incident_problems(health->incidents().current(), rights);
+    status_problems found = incident_problems(shared.engine.incidents().current(), rights);
     const auto replica = shared.engine.figures().replica;
     if (replica) add_replica_problems(found, *replica);
     if (shared.mirroring != nullptr) add_mirror_problems(found, *shared.mirroring);

@@ -20,7 +20,9 @@ std::string status_problems_json(const gateway_status& status) {
         json_object entry(list);
         entry.text("type", each.type.name)
             .text("severity", name_of(each.type.severity))
-            .text("description", to_valid_utf8(each.description)) // It can quote an invalid key.
+            .text(
+                "description", replace_invalid_utf8(each.description)
+            ) // It can quote an invalid key.
             .text("remedy", each.remedy);
         if (!each.stream.empty()) entry.text("stream", each.stream);
         if (!each.consumer.empty()) entry.text("consumer", each.consumer);

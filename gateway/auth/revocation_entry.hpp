@@ -3,7 +3,7 @@
 // is not understood rejects all of the user's credentials. Values; any thread.
 
 #include "auth/revocation_list.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 namespace streamld::auth {
 

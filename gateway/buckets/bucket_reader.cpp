@@ -138,8 +138,9 @@ awaitable<bool> bucket_reader::are_unchanged(const journal_sources& sources) {
         if (bounds_.try_emplace(source.first).second) unknown.push_back(source.first);
     if (!unknown.empty()) {
         read_queue& queue = shard_.owner.queue;
-        auto streams =
-            co_await queue.run(queue.deadline(), &store::engine::named_streams, std::move(unknown));
+        auto streams = co_await queue.run(
+            queue.deadline(), &store::log_reader::named_streams, std::move(unknown)
+        );
         for (store::stream_info& info : streams)
             bounds_[info.stream] = std::move(info.bounds);
     }

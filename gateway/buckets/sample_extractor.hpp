@@ -3,7 +3,7 @@
 // web/client/src/chart/ applies the same rules to live events. Single thread.
 
 #include "encoding/json_members.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <cstdint>
 #include <limits>

@@ -8,9 +8,9 @@
 #include "server/app.hpp"
 #include "server/greeting.hpp"
 #include "server/key_fetcher.hpp"
+#include "store/backend/retention_store.hpp"
 #include "store/errors.hpp"
 #include "store/open/maintenance.hpp"
-#include "store/backend/retention_store.hpp"
 #include "store/transfer/carrier.hpp"
 
 #include <algorithm>

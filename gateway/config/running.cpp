@@ -63,11 +63,6 @@ setting_group running_settings() {
                 [](auto& all) -> auto& { return all.hub.tail_bytes_max; }
             ),
             io_uring(),
-            reloadable(on_off_setting(
-                "inline-commit",
-                "Has no effect. It is accepted so that existing configurations keep working.",
-                [](auto& all) -> auto& { return all.api.may_commit_inline; }
-            )),
             reloadable(duration_setting(
                 "heartbeat",
                 "Interval between keep-alive messages on an idle subscription. Keep it shorter "

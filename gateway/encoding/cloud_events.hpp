@@ -2,7 +2,7 @@
 // Stored events as CloudEvents in JSON, each on one line (docs/reference/cloudevents.md). What was
 // published as one keeps its attributes; all else gets some from the log. Pure; any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <string>
 #include <string_view>

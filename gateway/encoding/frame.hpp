@@ -3,7 +3,7 @@
 // reader on every shard. A block's frames lie one behind the other, so a run of them is one
 // contiguous piece. Any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <chrono>
 #include <compare>

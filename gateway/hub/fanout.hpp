@@ -10,7 +10,6 @@
 #include "hub/capture_registry.hpp"
 #include "hub/name_map.hpp"
 #include "hub/stream/commit_encoder.hpp"
-#include "store/engine.hpp"
 
 #include <boost/container/small_vector.hpp>
 

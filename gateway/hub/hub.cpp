@@ -7,7 +7,7 @@
 
 namespace streamld {
 
-hub::hub(store::engine& engine, fanout& group, turn& owner, probes& counters, hub_limits limits)
+hub::hub(store::log_reader& engine, fanout& group, turn& owner, probes& counters, hub_limits limits)
     : turn_(owner), probes_(counters), limits_(std::move(limits)),
       queue(engine, owner, counters, limits_),
       tails(group, group.add(*this), tail_cache, owner.loop()), stale(*this, group),

@@ -27,7 +27,7 @@ public:
 class hub {
 public:
     /// Registers the shard with `group`. This must precede all traffic.
-    hub(store::engine& engine, fanout& group, turn& owner, probes& counters, hub_limits limits);
+    hub(store::log_reader& engine, fanout& group, turn& owner, probes& counters, hub_limits limits);
     hub(const hub&) = delete;
 
     /// `feeds` must live until close() has returned.

@@ -15,6 +15,10 @@ inline constexpr std::size_t scanned_events_max = 100'000;
 
 class memory_budget;
 
+namespace store {
+class incident_list;
+}
+
 /// How much of a page a subscriber wants to read.
 struct read_scale {
     unsigned halvings = 0;   // The read then fits into one batch; see batch_size.
@@ -48,7 +52,8 @@ struct hub_limits {
     std::size_t summary_bytes_max = std::size_t{32} << 20; // For buckets; all shards share it.
     mirrored_streams mirrored = {};
     replica_limits replica = {};
-    memory_budget* memory = nullptr; // Null without a memory limit.
+    memory_budget* memory = nullptr;           // Null without a memory limit.
+    store::incident_list* incidents = nullptr; // Receives the reads that have waited in vain.
 
     /// A table with fewer keys is found and read in one step, together with other tables.
     [[nodiscard]] std::size_t small_table_keys() const noexcept { return page_events_max / 4 + 1; }

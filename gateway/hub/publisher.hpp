@@ -4,7 +4,7 @@
 // shard; only the shard's thread can use it.
 
 #include "metrics/probes.hpp"
-#include "store/engine.hpp"
+#include "store/backend/log_writer.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -47,7 +47,7 @@ public:
     };
 
     publisher(
-        store::engine& log,
+        store::log_appender& log,
         probes& counters,
         waiting_publishes& waiting,
         std::chrono::milliseconds publish_timeout
@@ -67,7 +67,7 @@ public:
     amend(store::amend_request request, store::deadline_t deadline);
 
 private:
-    store::engine& engine_;
+    store::log_appender& engine_;
     probes& probes_;
     waiting_publishes& waiting_;
     std::chrono::milliseconds publish_timeout_;

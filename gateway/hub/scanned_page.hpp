@@ -2,7 +2,7 @@
 // Consecutive entries of the journal with their events, before any filter was applied. A sink gets
 // these for a pattern in framing::scanned. They are valid only during that call.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <span>
 #include <string>

@@ -2,7 +2,7 @@
 // A view says which of a stream's events a reader wants (docs/reference/filters.md). Readers with
 // equal views share the work of applying them. These are values, for any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <chrono>
 #include <string>

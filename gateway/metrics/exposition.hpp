@@ -3,7 +3,7 @@
 // other threads write; each is exact, together they are of nearly one moment. Any thread.
 
 #include "metrics/probes.hpp"
-#include "store/engine.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -3,13 +3,14 @@
 // between two questions, so any gateway of the store can answer the next. On the caller's thread.
 
 #include "mirror/messages.hpp"
+#include "store/backend/backend.hpp"
 
 #include <functional>
 
 namespace streamld::mirror {
 
 struct source {
-    store::engine& log;
+    store::backend& log;
     std::function<bool(std::string_view stream)> may_read; // Others seem never to have existed.
     store::deadline_t deadline;
 };

@@ -4,6 +4,7 @@
 // work. Blocking; one thread. Throws store::error.
 
 #include "mirror/plan.hpp"
+#include "store/backend/backend.hpp"
 
 #include <boost/asio/io_context.hpp>
 
@@ -14,7 +15,7 @@ class fanout;
 namespace streamld::mirror {
 
 struct store_links {
-    store::engine& engine;
+    store::backend& engine;
     fanout& readers;
     std::string url;
     std::size_t calls_max = 1;                 // Of the engine, at the same time.

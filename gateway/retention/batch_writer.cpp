@@ -28,7 +28,7 @@ bool is_stale(const planned_action& planned) {
 
 batch_writer::batch_writer(
     boost::asio::io_context& loop,
-    store::engine& engine,
+    store::backend& engine,
     fanout& readers,
     rule_registry& registry,
     agenda& retries
@@ -38,8 +38,8 @@ batch_writer::batch_writer(
           {"retention", "cannot apply a retention rule, will retry", skipped_interval},
           [this] { return wait_for_skipped(); }
       ),
-      store_(store::retention_store_of(engine)), incidents_(store::health_of(engine)->incidents()),
-      readers_(readers), registry_(registry), retries_(retries) {}
+      store_(engine), incidents_(engine.incidents()), readers_(readers), registry_(registry),
+      retries_(retries) {}
 
 /// One stream can fail a transaction, for example through a user's trigger. A failed batch is
 /// therefore split at random, so that no other stream fails with it every time.

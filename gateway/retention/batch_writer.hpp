@@ -6,6 +6,7 @@
 #include "base/periodic_task.hpp"
 #include "retention/agenda.hpp"
 #include "retention/rule_registry.hpp"
+#include "store/backend/backend.hpp"
 #include "store/backend/incident_list.hpp"
 #include "store/backend/retention_store.hpp"
 
@@ -30,7 +31,7 @@ public:
     /// Adds a stream to `retries` if its action was skipped or refused, or has failed.
     batch_writer(
         boost::asio::io_context& loop,
-        store::engine& engine,
+        store::backend& engine,
         fanout& readers,
         rule_registry& registry,
         agenda& retries

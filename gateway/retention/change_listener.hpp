@@ -3,7 +3,7 @@
 // One per process; called from the store's threads.
 
 #include "retention/rule_registry.hpp"
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 
 #include <functional>
 

@@ -100,8 +100,7 @@ emptied_tenants::search(const std::vector<findings*>& streams, std::int64_t now)
         const auto limit = std::clamp(scan.events_read, first_lifetimes_page, page_max);
         ranges.push_back({found->info.stream, scan.after, limit});
     }
-    const auto pages =
-        co_await store::retention_store_of(engine_).read_lifetimes(ranges, call_deadline());
+    const auto pages = co_await engine_.read_lifetimes(ranges, call_deadline());
     for (std::size_t i = 0; i < streams.size(); ++i)
         take_page(*streams[i], pages[i], std::ssize(pages[i]) == ranges[i].limit, now);
 }

@@ -8,6 +8,7 @@
 #include "hub/fanout.hpp"
 #include "retention/slowest_reader.hpp"
 #include "retention/survey.hpp"
+#include "store/backend/backend.hpp"
 
 #include <map>
 #include <span>
@@ -31,7 +32,7 @@ struct emptiness_scan {
 
 class emptied_tenants {
 public:
-    emptied_tenants(store::engine& engine, fanout& readers) noexcept
+    emptied_tenants(store::backend& engine, fanout& readers) noexcept
         : engine_(engine), readers_(readers) {}
 
     /// Call this before examine().
@@ -62,7 +63,7 @@ private:
     );
     boost::asio::awaitable<void> guard_readers(std::vector<findings*> streams, std::int64_t now);
 
-    store::engine& engine_;
+    store::backend& engine_;
     fanout& readers_;
     slowest_reader_finder find_slowest_;
     std::map<std::string, std::int64_t> noticed_at_; // By the prefix of a template.

@@ -21,7 +21,7 @@ constexpr int unlogged_expiry_failures = 5;
 
 expirer::expirer(
     boost::asio::io_context& loop,
-    store::engine& engine,
+    store::retention_store& engine,
     lease_registry& leases,
     rule_registry& rules,
     std::chrono::milliseconds abandon_timeout

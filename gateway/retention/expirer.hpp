@@ -15,7 +15,7 @@ class expirer final : public periodic_task {
 public:
     expirer(
         boost::asio::io_context& loop,
-        store::engine& engine,
+        store::retention_store& engine,
         lease_registry& leases,
         rule_registry& rules,
         std::chrono::milliseconds abandon_timeout
@@ -31,7 +31,7 @@ private:
     boost::asio::awaitable<void> save_updates();
     boost::asio::awaitable<bool> expire();
 
-    store::engine& engine_;
+    store::retention_store& engine_;
     lease_registry& leases_;
     rule_registry& rules_;
     clock::time_point renewed_at_ = clock::now();

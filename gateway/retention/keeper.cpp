@@ -61,7 +61,7 @@ std::vector<findings*> guarded_removals(std::span<surveyed_stream> streams, std:
 
 keeper::keeper(
     boost::asio::io_context& loop,
-    store::engine& engine,
+    store::backend& engine,
     fanout& readers,
     rule_registry& registry,
     const lease_registry& leases,
@@ -72,10 +72,9 @@ keeper::keeper(
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
-      engine_(engine), store_(store::retention_store_of(engine)),
-      incidents_(store::health_of(engine)->incidents()),
+      engine_(engine), store_(engine), incidents_(engine.incidents()),
       protected_stream_(std::move(protected_stream)), registry_(registry), leases_(leases),
-      lookout_(engine, registry, leases, due_), survey_(store_), tenants_(engine, readers),
+      lookout_(engine, registry, leases, due_), survey_(engine, engine), tenants_(engine, readers),
       leadership_(store_), writer_(loop, engine, readers, registry, retries_) {}
 
 void keeper::start() {

@@ -4,7 +4,8 @@
 // published after the rule was changed. One per process, on the main thread's loop.
 //
 // A stream is due when its rule next requires a change, and at once after a publish or a change of
-// its rule. The keeper processes up to 256 due streams together, through store/backend/retention_store.hpp:
+// its rule. The keeper processes up to 256 due streams together, through
+// store/backend/retention_store.hpp:
 //
 // 1. One query reads their bounds, their own rules, and what the limits need, such as the time of
 //    the oldest event. A `bytes` limit needs further queries for the payload sizes, and so does
@@ -38,7 +39,7 @@ public:
     /// `protected_stream` is that of --revocations, or empty; see retention_store::protect().
     keeper(
         boost::asio::io_context& loop,
-        store::engine& engine,
+        store::backend& engine,
         fanout& readers,
         rule_registry& registry,
         const lease_registry& leases,
@@ -64,7 +65,7 @@ private:
     boost::asio::awaitable<void> refresh_holds();
     void report();
 
-    store::engine& engine_;
+    store::backend& engine_;
     store::retention_store& store_;
     store::incident_list& incidents_;
     const std::string protected_stream_;

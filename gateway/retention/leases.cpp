@@ -69,7 +69,7 @@ void lease::release() {
 }
 
 boost::asio::awaitable<void>
-lease::hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline) {
+lease::hold_stream(store::retention_store& engine, std::string stream, store::deadline_t deadline) {
     const store::lease_request request{stream, {}, owner_, registry_.stream_ttl()};
     co_await engine.lease_stream(request, deadline);
     hold(stream, {});

@@ -12,7 +12,7 @@
 // attribute `retention.occupied-at`, three times per period. Every gateway reads that attribute
 // before it expires the stream.
 
-#include "store/engine.hpp"
+#include "store/backend/retention_store.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -81,7 +81,7 @@ public:
 
     /// Creates the stream, and takes it over from an earlier writer. Throws store::error.
     boost::asio::awaitable<void>
-    hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline);
+    hold_stream(store::retention_store& engine, std::string stream, store::deadline_t deadline);
 
     /// Makes this lease the owner of the key of the request's only event. Call hold() after the
     /// commit. Returns false if the other keys, with `pending` more, would fill keys_max.

@@ -8,7 +8,7 @@
 #include "retention/rule.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/rule_registry.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -33,7 +33,7 @@ inline constexpr std::size_t batch_streams_max = 256;
 class lookout {
 public:
     lookout(
-        store::engine& engine, rule_registry& registry, const lease_registry& leases, agenda& due
+        store::backend& engine, rule_registry& registry, const lease_registry& leases, agenda& due
     ) noexcept
         : engine_(engine), registry_(registry), leases_(leases), due_(due) {}
 
@@ -75,7 +75,7 @@ private:
     void schedule_if_ending(const std::string& stream);
     void cancel_scans() noexcept;
 
-    store::engine& engine_;
+    store::backend& engine_;
     rule_registry& registry_;
     const lease_registry& leases_;
     agenda& due_;

@@ -44,15 +44,14 @@ struct slowest_consumers {
 };
 
 boost::asio::awaitable<slowest_consumers> find_slowest_consumers(
-    store::engine& engine, const std::vector<std::string>& names, store::deadline_t deadline
+    store::backend& engine, const std::vector<std::string>& names, store::deadline_t deadline
 ) {
     const store::journal_request head_only{.entries_max = 0};
     slowest_consumers slowest;
     slowest.of_streams.resize(names.size());
     for (store::pattern_consumer after;;) {
-        const auto page = co_await store::retention_store_of(engine).pattern_consumers_of(
-            names, after, guarded_consumers_page, deadline
-        );
+        const auto page =
+            co_await engine.pattern_consumers_of(names, after, guarded_consumers_page, deadline);
         if (page.empty()) co_return slowest;
         // In this order, a position that was just saved is not beyond the head.
         slowest.journal = co_await engine.read_journal(head_only, deadline);
@@ -78,7 +77,7 @@ store::journal_request next_entries_of(const pending_heads& streams, std::int64_
 
 /// Lowers each head to the last event before `place`, which the stream's next entry shows.
 boost::asio::awaitable<void> rewind_to(
-    store::engine& engine, journal_place place, pending_heads streams, store::deadline_t deadline
+    store::backend& engine, journal_place place, pending_heads streams, store::deadline_t deadline
 ) {
     std::int64_t after = place.is_inside_entry() ? place.entry - 1 : place.entry;
     // Later entries than those of the first page's snapshot are newer than the heads.
@@ -101,7 +100,7 @@ boost::asio::awaitable<void> rewind_to(
 }
 
 boost::asio::awaitable<void> find_processed(
-    store::engine& engine,
+    store::backend& engine,
     journal_place place,
     std::span<findings* const> streams,
     store::deadline_t deadline
@@ -137,7 +136,7 @@ void search_cache::update(const findings& found, const journal_place& place) {
 }
 
 boost::asio::awaitable<void> find_pattern_consumers(
-    store::engine& engine,
+    store::backend& engine,
     std::vector<findings*> streams,
     store::deadline_t deadline,
     search_cache* known
@@ -181,7 +180,10 @@ boost::asio::awaitable<void> find_pattern_consumers(
 }
 
 boost::asio::awaitable<store::offset_t> head_at_entry(
-    store::engine& engine, store::stream_info stream, std::int64_t entry, store::deadline_t deadline
+    store::backend& engine,
+    store::stream_info stream,
+    std::int64_t entry,
+    store::deadline_t deadline
 ) {
     const journal_place place{entry};
     pending_heads heads{{stream.stream, &stream.bounds.head}};

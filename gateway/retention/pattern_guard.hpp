@@ -4,7 +4,7 @@
 
 #include "hub/pattern/journal_position.hpp"
 #include "retention/decision.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
 
 #include <map>
 #include <optional>
@@ -41,7 +41,7 @@ private:
 /// not valid in this store has processed nothing. The streams must come from one inspection. Throws
 /// store::error, also if the time is up.
 boost::asio::awaitable<void> find_pattern_consumers(
-    store::engine& engine,
+    store::backend& engine,
     std::vector<findings*> streams,
     store::deadline_t deadline,
     search_cache* known = nullptr
@@ -50,7 +50,10 @@ boost::asio::awaitable<void> find_pattern_consumers(
 /// Returns the head that the stream had at an entry of the present journal, or 0 if the search does
 /// not end in time. Throws store::error.
 boost::asio::awaitable<store::offset_t> head_at_entry(
-    store::engine& engine, store::stream_info stream, std::int64_t entry, store::deadline_t deadline
+    store::backend& engine,
+    store::stream_info stream,
+    std::int64_t entry,
+    store::deadline_t deadline
 );
 
 } // namespace streamld::retention

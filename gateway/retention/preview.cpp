@@ -4,6 +4,7 @@
 #include "retention/pattern_guard.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/survey.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/errors.hpp"
 
 #include <algorithm>
@@ -24,7 +25,7 @@ constexpr std::chrono::milliseconds warning_search_time{500};
 constexpr store::offset_t key_sample_events = 16;
 
 boost::asio::awaitable<std::vector<store::stream_info>>
-read_single_stream(store::engine& engine, std::string name, store::deadline_t deadline) {
+read_single_stream(store::backend& engine, std::string name, store::deadline_t deadline) {
     std::vector<std::string> names;
     names.push_back(std::move(name));
     auto found = co_await engine.named_streams(std::move(names), deadline);
@@ -33,7 +34,7 @@ read_single_stream(store::engine& engine, std::string name, store::deadline_t de
 }
 
 boost::asio::awaitable<std::vector<store::stream_info>> read_scope(
-    store::engine& engine,
+    store::backend& engine,
     const store::retention_scope& scope,
     std::string after,
     store::deadline_t deadline
@@ -44,7 +45,7 @@ boost::asio::awaitable<std::vector<store::stream_info>> read_scope(
 
 /// The rules of `streams`, which are sorted and not empty, as they would be after the change.
 boost::asio::awaitable<rule_table> read_changed_rules(
-    store::engine& engine,
+    store::backend& engine,
     const rule_registry& registry,
     const proposed_change& change,
     const std::vector<store::stream_info>& streams,
@@ -84,7 +85,7 @@ decision decide_unguarded(const surveyed_stream& stream, std::int64_t now) {
 }
 
 boost::asio::awaitable<void> add_pattern_consumers(
-    store::engine& engine,
+    store::backend& engine,
     std::vector<surveyed_stream>& streams,
     std::int64_t now,
     store::deadline_t deadline
@@ -98,7 +99,7 @@ boost::asio::awaitable<void> add_pattern_consumers(
 
 /// Returns nothing if the limits of the rule leave the stream as it is.
 boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
-    store::engine& engine,
+    store::backend& engine,
     const surveyed_stream& surveyed,
     std::int64_t now,
     store::deadline_t deadline
@@ -141,7 +142,7 @@ bool can_delete_rows(const store::retention_rule& rule) noexcept {
 
 /// find_latest() visits every key, so a sample comes first. It usually finds one if there are many.
 boost::asio::awaitable<bool> has_keyed_events(
-    store::engine& engine, const store::stream_info& stream, store::deadline_t deadline
+    store::backend& engine, const store::stream_info& stream, store::deadline_t deadline
 ) {
     const store::stream_bounds& bounds = stream.bounds;
     store::read_request sample;
@@ -163,7 +164,7 @@ boost::asio::awaitable<bool> has_keyed_events(
 } // namespace
 
 boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
-    store::engine& engine, const rule_registry& registry, proposed_change change
+    store::backend& engine, const rule_registry& registry, proposed_change change
 ) {
     if (change.rule && !can_delete_rows(*change.rule)) co_return std::nullopt;
     const auto start = std::chrono::steady_clock::now();
@@ -184,9 +185,8 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
             if (!is_keyed) continue;
             std::vector<store::ruled_stream> wanted(1);
             wanted.front() = {stream.stream, {.count = 0}};
-            const auto states = co_await store::retention_store_of(engine).inspect(
-                std::move(wanted), present_moment(), deadline
-            );
+            const auto states =
+                co_await engine.inspect(std::move(wanted), present_moment(), deadline);
             if (!states.front().is_protected && !states.front().is_captured)
                 co_return stream.stream;
         }
@@ -197,7 +197,7 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
 }
 
 boost::asio::awaitable<preview_page> preview_change(
-    store::engine& engine, const rule_registry& registry, proposed_change change, std::string after
+    store::backend& engine, const rule_registry& registry, proposed_change change, std::string after
 ) {
     const auto start = std::chrono::steady_clock::now();
     const store::deadline_t deadline = start + preview_timeout;
@@ -215,7 +215,7 @@ boost::asio::awaitable<preview_page> preview_change(
     for (const store::stream_info& stream : streams)
         if (!is_exempt(stream)) names.push_back(stream.stream);
     const std::int64_t now = present_moment();
-    survey reader(store::retention_store_of(engine));
+    survey reader(engine, engine);
     auto surveyed = co_await reader.read(rules, names, now, deadline);
     co_await add_pattern_consumers(engine, surveyed, now, deadline);
 

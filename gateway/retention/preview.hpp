@@ -3,7 +3,7 @@
 // and survey, so that the prediction agrees with what the keeper does. It only reads. Any thread.
 
 #include "retention/rule_registry.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -48,14 +48,14 @@ struct preview_page {
 
 /// Examines the next streams of the scope whose names sort after `after`. Throws store::error.
 boost::asio::awaitable<preview_page> preview_change(
-    store::engine& engine, const rule_registry& registry, proposed_change change, std::string after
+    store::backend& engine, const rule_registry& registry, proposed_change change, std::string after
 );
 
 /// Returns a stream with keyed events that a rule without keep_latest would trim after the change.
 /// This is only for a warning: it checks the first page of the scope's streams, for a limited time,
 /// and returns nothing if the store fails.
 boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
-    store::engine& engine, const rule_registry& registry, proposed_change change
+    store::backend& engine, const rule_registry& registry, proposed_change change
 );
 
 } // namespace streamld::retention

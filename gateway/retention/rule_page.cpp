@@ -5,7 +5,7 @@
 namespace streamld::retention {
 
 boost::asio::awaitable<rule_page> read_rule_page(
-    store::engine& engine, bool of_prefixes, std::string from, store::deadline_t deadline
+    store::rule_store& engine, bool of_prefixes, std::string from, store::deadline_t deadline
 ) {
     rule_page page;
     page.range = {of_prefixes, from};
@@ -18,7 +18,7 @@ boost::asio::awaitable<rule_page> read_rule_page(
 }
 
 boost::asio::awaitable<rule_page>
-read_prefix_rules(store::engine& engine, store::deadline_t deadline) {
+read_prefix_rules(store::rule_store& engine, store::deadline_t deadline) {
     rule_page all = co_await read_rule_page(engine, true, "", deadline);
     while (all.range.before) {
         const rule_page more = co_await read_rule_page(engine, true, *all.range.before, deadline);
@@ -29,7 +29,7 @@ read_prefix_rules(store::engine& engine, store::deadline_t deadline) {
 }
 
 boost::asio::awaitable<rule_page>
-read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline) {
+read_own_rule(store::rule_store& engine, std::string stream, store::deadline_t deadline) {
     rule_page page;
     page.range = scope_range::only({stream, false});
     page.rules = co_await engine.rules(false, stream, 1, deadline);
@@ -38,7 +38,7 @@ read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadl
 }
 
 boost::asio::awaitable<std::optional<sourced_rule>> read_effective_rule(
-    store::engine& engine,
+    store::rule_store& engine,
     const rule_registry& registry,
     std::string stream,
     store::deadline_t deadline

@@ -3,7 +3,7 @@
 
 #include "retention/rule.hpp"
 #include "retention/rule_registry.hpp"
-#include "store/engine.hpp"
+#include "store/backend/rule_store.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -22,20 +22,20 @@ struct rule_page {
 };
 
 boost::asio::awaitable<rule_page> read_rule_page(
-    store::engine& engine, bool of_prefixes, std::string from, store::deadline_t deadline
+    store::rule_store& engine, bool of_prefixes, std::string from, store::deadline_t deadline
 );
 
 /// The page of all rules for prefixes.
 boost::asio::awaitable<rule_page>
-read_prefix_rules(store::engine& engine, store::deadline_t deadline);
+read_prefix_rules(store::rule_store& engine, store::deadline_t deadline);
 
 /// The page of this stream's own rule, if it has one.
 boost::asio::awaitable<rule_page>
-read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline);
+read_own_rule(store::rule_store& engine, std::string stream, store::deadline_t deadline);
 
 /// Returns the stored or configured rule that currently applies to the stream.
 boost::asio::awaitable<std::optional<sourced_rule>> read_effective_rule(
-    store::engine& engine,
+    store::rule_store& engine,
     const rule_registry& registry,
     std::string stream,
     store::deadline_t deadline

@@ -1,5 +1,7 @@
 #include "retention/survey.hpp"
 
+#include "store/backend/log_reader.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -115,7 +117,7 @@ survey::measure(std::span<surveyed_stream> streams, store::deadline_t deadline) 
     }
     if (ranges.empty()) co_return;
 
-    const auto sizes = co_await store_.read_sizes(ranges, deadline);
+    const auto sizes = co_await log_.read_sizes(ranges, deadline);
     for (std::size_t i = 0; i < ranges.size(); ++i) {
         if (std::ssize(sizes[i]) == ranges[i].through - ranges[i].after)
             meter_of(*measured[i]).take({ranges[i].after, ranges[i].through}, sizes[i]);

@@ -6,6 +6,7 @@
 #include "retention/byte_meter.hpp"
 #include "retention/decision.hpp"
 #include "retention/rule.hpp"
+#include "store/backend/log_reader.hpp"
 
 #include <map>
 #include <span>
@@ -28,7 +29,8 @@ struct surveyed_stream {
 
 class survey {
 public:
-    explicit survey(store::retention_store& store) noexcept : store_(store) {}
+    survey(store::retention_store& store, store::log_reader& log) noexcept
+        : store_(store), log_(log) {}
 
     /// Omits the streams that do not exist or have no rule. It reads a limited number of payload
     /// sizes and times, and the next call for the same stream continues from there.
@@ -65,6 +67,7 @@ private:
     measure(std::span<surveyed_stream> streams, store::deadline_t deadline);
 
     store::retention_store& store_;
+    store::log_reader& log_;
     std::map<std::string, stream_meter> meters_;
     std::map<std::string, age_scan> age_scans_;
 };

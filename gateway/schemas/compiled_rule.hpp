@@ -3,7 +3,8 @@
 
 #include "rules/table.hpp"
 #include "schemas/checker/json_schema.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
+#include "store/schema_rule.hpp"
 
 #include <atomic>
 #include <optional>

@@ -75,10 +75,10 @@ void schema_registry::configure(const std::vector<schema_file>& files) {
 }
 
 boost::asio::awaitable<void>
-schema_registry::refresh(store::engine& engine, store::deadline_t deadline) {
+schema_registry::refresh(store::rule_store& engine, store::deadline_t deadline) {
     const auto ticket = ++tickets_;
-    const auto known_version = stored_version();
-    auto changed = co_await engine.schemas(known_version, deadline);
+    const store::schema_request wanted{.known_version = stored_version()};
+    auto changed = co_await engine.schemas(wanted, deadline);
     const std::int64_t version = changed ? changed->version : 0;
     table loaded; // Declared before the lock, so that the old table is freed after unlocking.
     if (changed) loaded = load(std::move(*changed), rules::source::store);
@@ -95,8 +95,9 @@ schema_registry::refresh(store::engine& engine, store::deadline_t deadline) {
     note_change();
 }
 
-boost::asio::awaitable<void>
-schema_registry::set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline) {
+boost::asio::awaitable<void> schema_registry::set(
+    store::rule_store& engine, store::schema_rule rule, store::deadline_t deadline
+) {
     const counted_scope change(changes_in_progress_);
     const auto scope = rule.scope;
     co_await engine.set_schema(std::move(rule), deadline);
@@ -104,7 +105,7 @@ schema_registry::set(store::engine& engine, store::schema_rule rule, store::dead
 }
 
 boost::asio::awaitable<void> schema_registry::remove(
-    store::engine& engine, store::retention_scope scope, store::deadline_t deadline
+    store::rule_store& engine, store::retention_scope scope, store::deadline_t deadline
 ) {
     const counted_scope change(changes_in_progress_);
     co_await engine.remove_schema(scope, deadline);
@@ -114,10 +115,11 @@ boost::asio::awaitable<void> schema_registry::remove(
 // The version remains the sum of the stamps in the table. So the next refresh() reads all schemas
 // only if another process has changed one.
 boost::asio::awaitable<void> schema_registry::refresh_scope(
-    store::engine& engine, store::retention_scope scope, store::deadline_t deadline
+    store::rule_store& engine, store::retention_scope scope, store::deadline_t deadline
 ) {
     const auto ticket = ++tickets_;
-    auto read = co_await engine.schema_of(scope, deadline);
+    const store::schema_request wanted{.scope = scope};
+    auto read = co_await engine.schemas(wanted, deadline);
     if (!read || !stored_version()) {
         co_await refresh(engine, deadline);
         co_return;

@@ -5,6 +5,7 @@
 #include "rules/table.hpp"
 #include "schemas/compiled_rule.hpp"
 #include "schemas/settings.hpp"
+#include "store/backend/rule_store.hpp"
 
 #include <map>
 #include <shared_mutex>
@@ -18,14 +19,14 @@ public:
     void configure(const std::vector<schema_file>& files);
 
     /// Applies every change that the store had at the time of the call. Throws store::error.
-    boost::asio::awaitable<void> refresh(store::engine& engine, store::deadline_t deadline);
+    boost::asio::awaitable<void> refresh(store::rule_store& engine, store::deadline_t deadline);
 
     /// These change the store and the registry, at a cost that does not depend on the number of
     /// schemas. They throw store::error.
     boost::asio::awaitable<void>
-    set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline);
+    set(store::rule_store& engine, store::schema_rule rule, store::deadline_t deadline);
     boost::asio::awaitable<void>
-    remove(store::engine& engine, store::retention_scope scope, store::deadline_t deadline);
+    remove(store::rule_store& engine, store::retention_scope scope, store::deadline_t deadline);
 
     /// True during set() and remove(). A refresh() would then probably read all schemas.
     [[nodiscard]] bool is_changing() const noexcept { return changes_in_progress_ > 0; }
@@ -61,8 +62,9 @@ private:
         entry found; // Without a schema if it was removed.
     };
 
-    boost::asio::awaitable<void>
-    refresh_scope(store::engine& engine, store::retention_scope scope, store::deadline_t deadline);
+    boost::asio::awaitable<void> refresh_scope(
+        store::rule_store& engine, store::retention_scope scope, store::deadline_t deadline
+    );
     [[nodiscard]] table load(store::schema_rules read, rules::source from) const;
     [[nodiscard]] schema_ptr compile(store::schema_rule rule, rules::source from) const;
     [[nodiscard]] std::optional<std::int64_t> stored_version() const;

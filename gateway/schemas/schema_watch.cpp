@@ -18,7 +18,7 @@ constexpr int quiet_failures_max = 9;
 } // namespace
 
 schema_watch::schema_watch(
-    boost::asio::io_context& loop, store::engine& engine, schema_registry& registry
+    boost::asio::io_context& loop, store::rule_store& engine, schema_registry& registry
 )
     : periodic_task(
           loop,

@@ -11,7 +11,9 @@ namespace streamld::schemas {
 
 class schema_watch final : public periodic_task {
 public:
-    schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_registry& registry);
+    schema_watch(
+        boost::asio::io_context& loop, store::rule_store& engine, schema_registry& registry
+    );
 
     /// Runs the loop, which must not run yet, until the store has answered or failed once.
     void start() override;
@@ -21,7 +23,7 @@ private:
     boost::asio::awaitable<void> refresh();
 
     boost::asio::io_context& loop_;
-    store::engine& engine_;
+    store::rule_store& engine_;
     schema_registry& registry_;
     bool has_asked_ = false;
 };

@@ -56,9 +56,7 @@ gateway::gateway(
       identity_(read_identity(settings.tls)), who_(settings.credentials),
       listener_(fanout_, rules_, revocation_watch(settings, who_.revocations())),
       engine_(open_store(settings, listener_)),
-      watched_(
-          store::with_priority(*engine_, store::read_priority::service), settings.metrics_streams
-      ),
+      watched_(engine_->with_priority(store::read_priority::service), settings.metrics_streams),
       summaries_(settings.hub.summary_bytes_max),
       // This must follow all the members that it refers to.
       services_{
@@ -88,7 +86,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     constexpr service_options writer{.writes = true};
     constexpr service_options until_exit{.runs_in_drain = true};
     constexpr service_options writer_until_exit{.writes = true, .runs_in_drain = true};
-    store::engine& engine = services_.service_engine;
+    store::backend& engine = services_.service_engine;
     retention::lease_registry& leases = services_.leases;
     service_list& list = background_;
 
@@ -109,7 +107,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     });
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<threaded_service<journal_follower&>>(until_exit, services_.journal);
-    list.add<health_monitor>({}, loop, *store::health_of(engine));
+    list.add<health_monitor>({}, loop, engine);
     list.add<memory_watch>(until_exit, loop, services_.limits.gate, memory_.get());
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);
     if (!settings.mirror.upstream.empty()) {

@@ -17,7 +17,6 @@
 #include "server/revocation_guard.hpp"
 #include "server/service_list.hpp"
 #include "server/shard.hpp"
-#include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -87,7 +86,7 @@ private:
     retention::rule_registry rules_;
     fanout fanout_;
     retention::change_listener listener_;
-    const std::unique_ptr<store::engine> engine_;
+    const std::unique_ptr<store::backend> engine_;
     api::watched_streams watched_;
     api::durable::append_queues appends_;
     schemas::schema_registry schemas_;

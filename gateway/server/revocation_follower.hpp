@@ -46,7 +46,7 @@ private:
     void log_loaded() const;
 
     boost::asio::io_context& loop_;
-    store::engine& engine_;
+    store::backend& engine_;
     const std::string stream_;
     auth::revocation_list& list_;
     const mirror::status* const& mirroring_; // Set before start() if the gateway is a mirror.

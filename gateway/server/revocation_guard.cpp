@@ -25,7 +25,7 @@ std::string ignored_stream_message(const std::string& stream) {
 } // namespace
 
 revocation_guard::revocation_guard(
-    boost::asio::io_context& loop, store::engine& engine, auth::authenticator& authenticator
+    boost::asio::io_context& loop, store::backend& engine, auth::authenticator& authenticator
 )
     : periodic_task(loop, guard_options, [this] { return check(); }), engine_(engine),
       authenticator_(authenticator),
@@ -65,7 +65,7 @@ std::string revocation_guard::find_now(bool needs_entries) {
 boost::asio::awaitable<std::string>
 revocation_guard::find_ignored_stream(bool needs_entries, std::chrono::seconds timeout) {
     const auto deadline = clock::now() + timeout;
-    auto names = co_await store::retention_store_of(engine_).protected_streams(deadline);
+    auto names = co_await engine_.protected_streams(deadline);
     std::erase(names, own_stream_);
     for (const std::string& name : names) {
         if (!needs_entries) co_return name;

@@ -6,7 +6,7 @@
 
 #include "auth/authenticator.hpp"
 #include "base/periodic_task.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
 
 #include <chrono>
 #include <string>
@@ -16,7 +16,7 @@ namespace streamld::app {
 class revocation_guard final : public periodic_task {
 public:
     revocation_guard(
-        boost::asio::io_context& loop, store::engine& engine, auth::authenticator& authenticator
+        boost::asio::io_context& loop, store::backend& engine, auth::authenticator& authenticator
     );
 
     /// Blocks for the first check. Throws if it fails, or if the gateway must not start.
@@ -34,7 +34,7 @@ private:
     boost::asio::awaitable<void> check();
     void apply(const std::string& stream);
 
-    store::engine& engine_;
+    store::backend& engine_;
     auth::authenticator& authenticator_;
     const std::string own_stream_;
 };

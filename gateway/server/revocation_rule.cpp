@@ -35,7 +35,7 @@ std::optional<auth::revocation_problem> find_rule_problem(
 } // namespace
 
 revocation_rule::revocation_rule(
-    store::engine& engine, const retention::rule_registry& rules, std::string stream
+    store::rule_store& engine, const retention::rule_registry& rules, std::string stream
 )
     : engine_(engine), rules_(rules), default_{
                                           .scope = {std::move(stream)},

@@ -5,14 +5,14 @@
 
 #include "auth/revocation_list.hpp"
 #include "retention/rule_registry.hpp"
-#include "store/engine.hpp"
+#include "store/backend/rule_store.hpp"
 
 namespace streamld::app {
 
 class revocation_rule {
 public:
     revocation_rule(
-        store::engine& engine, const retention::rule_registry& rules, std::string stream
+        store::rule_store& engine, const retention::rule_registry& rules, std::string stream
     );
 
     /// Stores the default rule unless the stream has a rule of its own. Throws store::error.
@@ -25,7 +25,7 @@ public:
     }
 
 private:
-    store::engine& engine_;
+    store::rule_store& engine_;
     const retention::rule_registry& rules_;
     const store::retention_rule default_;
     std::shared_ptr<const retention::settings> checked_settings_;

@@ -4,7 +4,6 @@
 #include "config/control_groups.hpp"
 #include "server/service_manager.hpp"
 #include "store/open/open_store.hpp"
-#include "store/backend/write_cache.hpp"
 
 #include <cstdlib>
 #include <string>
@@ -28,18 +27,16 @@ void log_opening(const std::string& url) {
 
 } // namespace
 
-std::unique_ptr<store::engine> open_store(const config& settings, store::store_observer& observer) {
+std::unique_ptr<store::backend>
+open_store(const config& settings, store::store_observer& observer) {
     log_opening(settings.store_url);
     const start_extension patience{"opening the store"};
     // SIGTERM ends the process at once during the start, which rolls a migration back.
     store::open_options options = settings.store;
     options.migration_watch = make_migration_logger();
     options.checks_restore_marker = std::getenv(private_reader_variable) == nullptr;
-    auto engine = store::open_engine(settings.store_url, options, &observer);
-    store::write_cache* const cache = store::write_cache_of(*engine);
-    if (const auto limit = memory_limit({}); limit && cache != nullptr)
-        cache->limit_cache(*limit / 8);
-    return engine;
+    if (const auto limit = memory_limit({})) options.cache_bytes_max = *limit / 8;
+    return store::open_engine(settings.store_url, options, &observer);
 }
 
 store::job_watch make_migration_logger() {

@@ -2,7 +2,8 @@
 // Opens the gateway's store, and says in the log what is being waited for.
 
 #include "config/config.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
+#include "store/backend/observer.hpp"
 
 #include <boost/system/error_code.hpp>
 
@@ -16,7 +17,7 @@ inline constexpr const char* private_reader_variable = "streamld_private_reader"
 
 /// Blocks until it is open; the service manager is told that this may take long. Throws
 /// store::error.
-[[nodiscard]] std::unique_ptr<store::engine>
+[[nodiscard]] std::unique_ptr<store::backend>
 open_store(const config& settings, store::store_observer& observer);
 
 /// Returns a watch that logs the progress of a migration at its start, and then every few seconds.

@@ -9,8 +9,8 @@
 //
 // This header is not installed. Any thread, but each job reports from one thread at a time.
 
-#include "store/common/failure_cause.hpp"
-#include "store/engine.hpp"
+#include "store/backend/failure_cause.hpp"
+#include "store/backend/observer.hpp"
 
 #include <array>
 #include <chrono>

@@ -10,10 +10,11 @@
 // - Entries of trimmed events are left out, but for the one that names the horizon; of a deleted
 //   stream only the newest deletion stays. So whoever has missed something meets an entry for it.
 
-#include "store/event.hpp"
+#include "store/requests.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,10 @@ struct journal_request {
     // begins with `prefix`, and none includes another.
     std::vector<std::string> wanted_streams = {};
     std::vector<std::string> wanted_prefixes = {};
+    // If false, the engine may omit deletions. The cost then does not grow with their number.
+    bool wants_deletions = true;
+    // For a reader that keeps up with the journal, and wants deletions; see journal_page::events.
+    bool wants_events = false;
 };
 
 /// Of one snapshot, which has all that was committed before the call.
@@ -64,6 +69,9 @@ struct journal_page {
     // trim but has no position yet; 0 if there is none. The entries of the lost events are already
     // omitted.
     std::int64_t unplaced_loss = 0;
+    // With wants_events, all events of an entry, by its position. An engine returns them only if
+    // they are few and small, which saves the caller a read.
+    std::map<std::int64_t, event_page> events = {};
 };
 
 } // namespace streamld::store

@@ -1,9 +1,8 @@
 #pragma once
-// The batch operations with which a gateway applies retention rules. Both built-in engines
-// implement them. This header is not installed. The calling conventions are those of engine.hpp,
-// but the caller must pass valid names. Times are milliseconds since 1970.
+// The operations with which a gateway applies retention rules and expires keys. backend.hpp has the
+// calling conventions. Times are milliseconds since 1970.
 
-#include "store/engine.hpp"
+#include "store/backend/consumer_store.hpp"
 
 namespace streamld::store {
 
@@ -55,14 +54,6 @@ may_have_expired(const retention_rule& rule, const stream_info& stream, std::int
            (rule.expire_at && now >= *rule.expire_at);
 }
 
-struct size_request {
-    std::string stream;
-    offset_t after = 0;
-    offset_t through = 0;
-};
-
-using size_lists = std::vector<std::vector<std::uint32_t>>;
-
 /// Selects the first `limit` events after `after`, including kept events.
 struct lifetime_request {
     std::string stream;
@@ -87,7 +78,7 @@ struct retention_action {
     stream_info expected;
     std::optional<trim_request> trim;
     std::optional<std::int64_t> occupied_at;
-    bool closes = false; // As engine::abandon().
+    bool closes = false; // As abandoned, unless it is closed already or is a mirror's copy.
     bool deletes = false;
     bool guards_deletion = false; // As delete_request::guard_consumers.
 };
@@ -109,6 +100,31 @@ struct leader_claim {
     std::string report = {};               // See retention_store::leader_reports().
 };
 
+/// A writer's claim to a key or a stream. When it expires, the key gets a tombstone, or the stream
+/// is closed as abandoned. Each key and each stream has at most one lease: the newest.
+struct lease_request {
+    std::string stream;
+    std::string key;                        // Empty for the stream itself.
+    std::int64_t owner = 0;                 // A random positive number that identifies the writer.
+    std::chrono::milliseconds remaining{0}; // Counted from now, on the store's clock.
+};
+
+struct expiry_request {
+    std::size_t limit = 0; // Of keys and streams.
+    // If set, writers could not reach the store until this long ago, and may still return. No
+    // stream that existed then is closed. An `on_expiry` payload from before then waits for as long
+    // again as it had waited by then.
+    std::optional<std::chrono::milliseconds> since_outage = {};
+};
+
+struct expiry_outcome {
+    std::size_t expired_keys = 0;
+    std::size_t closed_streams = 0;
+    std::size_t processed = 0; // Also counts expiries that had become obsolete.
+    bool has_more = false;     // The call has stopped at a limit.
+    bool is_read_only = false; // The database accepts no writes at present.
+};
+
 /// Each batch operation returns one element for each element of its argument, in the same order.
 class retention_store {
 public:
@@ -117,10 +133,6 @@ public:
     /// Reads all streams in one snapshot.
     virtual boost::asio::awaitable<std::vector<retention_state>>
     inspect(std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline) = 0;
-
-    /// As engine::payload_sizes().
-    virtual boost::asio::awaitable<size_lists>
-    read_sizes(std::vector<size_request> ranges, deadline_t deadline) = 0;
 
     virtual boost::asio::awaitable<lifetime_lists>
     read_lifetimes(std::vector<lifetime_request> ranges, deadline_t deadline) = 0;
@@ -154,9 +166,20 @@ public:
     /// Returns the reports of the unexpired leases. SQLite has no leases.
     virtual boost::asio::awaitable<std::vector<std::string>> leader_reports(deadline_t deadline
     ) = 0;
-};
 
-/// Throws errc::unavailable unless open_engine() has created the engine.
-[[nodiscard]] retention_store& retention_store_of(engine& opened);
+    /// Replaces the lease of a stream, and creates the stream if necessary. The key is ignored.
+    virtual boost::asio::awaitable<void>
+    lease_stream(lease_request request, deadline_t deadline) = 0;
+
+    /// Sets the expiry times of those leases that still belong to their owners. Any owner can
+    /// postpone the expiry of a stream.
+    virtual boost::asio::awaitable<void>
+    renew_leases(std::vector<lease_request> requests, deadline_t deadline) = 0;
+
+    /// Processes some of the keys and streams that have expired, each exactly once among all
+    /// processes. Nothing expires unless someone calls this. It writes only if something is due.
+    virtual boost::asio::awaitable<expiry_outcome>
+    expire_due(expiry_request request, deadline_t deadline) = 0;
+};
 
 } // namespace streamld::store

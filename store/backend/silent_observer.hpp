@@ -1,7 +1,7 @@
 #pragma once
 // Stands in where a store is opened without an observer. Any thread.
 
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 
 namespace streamld::store {
 

@@ -1,6 +1,7 @@
 #include "store/capture/history.hpp"
 
 #include "store/capture/columns.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -80,7 +81,10 @@ std::string find_withdrawn_data(capture_database& db, const capture_plan& plan) 
 /// Runs the operation that `call` returns for each stream, then `finish`, and closes the engine.
 template <class Call>
 void for_each_stream(
-    engine& log, const stream_range& streams, Call call, const std::function<void()>& finish = [] {}
+    backend& log,
+    const stream_range& streams,
+    Call call,
+    const std::function<void()>& finish = [] {}
 ) {
     constexpr std::size_t concurrent_calls = 64; // They can share a commit.
     boost::asio::io_context loop;
@@ -115,7 +119,7 @@ void for_each_stream(
 
 /// One trim purges a limited number of tombstones.
 boost::asio::awaitable<void>
-keep_current_rows(engine& log, stream_info stream, deadline_t deadline) {
+keep_current_rows(backend& log, stream_info stream, deadline_t deadline) {
     const trim_request request{
         .stream = stream.stream,
         .through = stream.bounds.head,
@@ -195,7 +199,7 @@ bool must_drop_history(
     );
 }
 
-void delete_streams(std::unique_ptr<engine> log, const stream_range& streams) {
+void delete_streams(std::unique_ptr<backend> log, const stream_range& streams) {
     for_each_stream(*log, streams, [&log](const stream_info& each, deadline_t deadline) {
         return log->delete_stream({.stream = each.stream}, deadline);
     });
@@ -203,7 +207,7 @@ void delete_streams(std::unique_ptr<engine> log, const stream_range& streams) {
 
 std::vector<std::string> erase_history(
     capture_database& db,
-    std::unique_ptr<engine> log,
+    std::unique_ptr<backend> log,
     const stream_range& streams,
     const job_watch& watch
 ) {

@@ -2,9 +2,9 @@
 // Checks what the earlier events of a capture's streams would reveal, and removes them
 // (docs/reference/capture.md). All calls block, and throw store::error.
 
+#include "store/backend/backend.hpp"
 #include "store/capture/database.hpp"
 #include "store/capture/operations.hpp"
-#include "store/engine.hpp"
 
 namespace streamld::store {
 
@@ -15,12 +15,12 @@ namespace streamld::store {
 [[nodiscard]] bool
 must_drop_history(capture_database& db, const capture_plan& plan, const capture_request& request);
 
-void delete_streams(std::unique_ptr<engine> log, const stream_range& streams);
+void delete_streams(std::unique_ptr<backend> log, const stream_range& streams);
 
 /// Leaves only the current rows in the database. Returns the names of the closed streams.
 std::vector<std::string> erase_history(
     capture_database& db,
-    std::unique_ptr<engine> log,
+    std::unique_ptr<backend> log,
     const stream_range& streams,
     const job_watch& watch
 );

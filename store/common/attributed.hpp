@@ -5,7 +5,7 @@
 //   attributed_type            {"streamldtype":"<its type>",<attributes>}, a line feed, the payload
 // Engines store the parts in separate columns; readers get what was published. Pure; any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <string_view>
 

@@ -15,6 +15,7 @@
 // looks up the keys of the trimmed events, or under compaction only those of the tombstones. A very
 // large plain trim checks all of the stream's rows instead.
 
+#include "store/backend/retention_store.hpp"
 #include "store/common/publishing.hpp"
 
 #include <map>

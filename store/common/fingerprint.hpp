@@ -1,7 +1,7 @@
 #pragma once
 // What makes two publishes the same for an idempotency key. Pure.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <string>
 

@@ -1,7 +1,9 @@
 #pragma once
 // Pages as the library's callers get them: events that own their bytes. Any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
+
+#include <boost/asio/awaitable.hpp>
 
 namespace streamld::store {
 

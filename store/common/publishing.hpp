@@ -2,7 +2,7 @@
 // What both engines share of publishing: the checked request, the limits of a group commit, and how
 // long a group waits for more. Values; any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -142,6 +142,26 @@ void require_valid(const read_request& request) {
     if (!request.key.empty()) require_key(request.key);
 }
 
+void require_valid(const start_point& start) {
+    if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
+    if (start.kind == start_kind::after || start.kind == start_kind::last)
+        require_offset(start.value);
+}
+
+void require_valid(const latest_request& request) {
+    require_stream_name(request.stream);
+    require_offset(request.after);
+    if (!request.key_prefix.empty()) require_key(request.key_prefix);
+}
+
+void require_valid(const pattern_consumer& saved) {
+    require_consumer_name(saved.consumer);
+    if (!is_storable_text(saved.pattern) || !is_storable_text(saved.position))
+        throw error(
+            errc::invalid_name, "a pattern and a position must be UTF-8 without NUL characters"
+        );
+}
+
 void require_valid(const trim_request& request) {
     require_stream_name(request.stream);
     require_offset(request.through);

@@ -1,7 +1,9 @@
 #pragma once
 // The rules every engine applies before it touches its storage. Pure; throws store::error.
 
-#include "store/engine.hpp"
+#include "store/backend/log_writer.hpp"
+#include "store/backend/retention_store.hpp"
+#include "store/schema_rule.hpp"
 
 namespace streamld::store {
 
@@ -17,6 +19,9 @@ void require_valid(const append_request& request);
 void require_valid(const trim_request& request);
 void require_valid(const lease_request& request);
 void require_valid(const read_request& request);
+void require_valid(const start_point& start);
+void require_valid(const latest_request& request);
+void require_valid(const pattern_consumer& saved);
 void require_valid(const delete_request& request);
 void require_valid(const retention_scope& scope);
 void require_valid(const retention_rule& rule);

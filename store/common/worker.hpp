@@ -4,8 +4,8 @@
 // small pool whose threads each own a Context (a database connection). The queue is bounded, and a
 // job whose deadline has passed is never begun.
 
-#include "store/engine.hpp"
 #include "store/errors.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/async_result.hpp>

@@ -1,6 +1,5 @@
 #include "store/open/open_store.hpp"
 
-#include "store/common/validating_engine.hpp"
 #include "store/postgres/postgres_engine.hpp"
 #include "store/postgres/schema/schema.hpp"
 #include "store/sqlite/schema/schema.hpp"
@@ -109,13 +108,12 @@ std::string fault_of_store_url(const std::string& url) {
     return {};
 }
 
-std::unique_ptr<engine>
+std::unique_ptr<backend>
 open_engine(const std::string& url, const open_options& options, store_observer* observer) {
     const std::string fault = fault_of_store_url(url);
     if (!fault.empty()) throw error(errc::foreign, fault);
-    if (is_postgres_url(url))
-        return with_validation(postgres::open_postgres_engine(url, options, observer));
-    return with_validation(sqlite::open_sqlite_engine(sqlite_path(url), options, observer));
+    if (is_postgres_url(url)) return postgres::open_postgres_engine(url, options, observer);
+    return sqlite::open_sqlite_engine(sqlite_path(url), options, observer);
 }
 
 std::string sqlite_version() {

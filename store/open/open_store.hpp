@@ -1,7 +1,8 @@
 #pragma once
 // From a store URL to an engine; the only file that names a concrete engine.
 
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
+#include "store/backend/observer.hpp"
 #include "store/options.hpp"
 
 #include <memory>
@@ -27,7 +28,7 @@ namespace streamld::store {
 /// `postgres://...` or `host=... dbname=...` (as libpq has them), `sqlite:path` (`sqlite://path`, a
 /// plain path). Opens, checks and migrates; throws store::error. The observer may be null, and
 /// outlives the engine.
-[[nodiscard]] std::unique_ptr<engine>
+[[nodiscard]] std::unique_ptr<backend>
 open_engine(const std::string& url, const open_options& options, store_observer* observer);
 
 /// `additions`: the script that migrates an existing Postgres schema.

@@ -5,22 +5,17 @@ include(GNUInstallDirs)
 
 # What a program may include, and what these include themselves. Everything else in store/ may change.
 set(public_headers
-    attributed.hpp
     cursor_verdict.hpp
     engine.hpp
     errors.hpp
     event.hpp
     job.hpp
-    journal.hpp
-    maintenance.hpp
-    moving.hpp
-    open_store.hpp
     options.hpp
+    requests.hpp
     retention.hpp
     schema_rule.hpp
-    schema_state.hpp
     store.hpp
-    verify_report.hpp
+    tx_handle.hpp
 )
 list(TRANSFORM public_headers PREPEND "${PROJECT_SOURCE_DIR}/store/")
 # A folder of our own, so that "store/" is nobody else's.

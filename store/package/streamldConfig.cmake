@@ -21,7 +21,3 @@ if(NOT libpq_FOUND)
 endif()
 
 include("${CMAKE_CURRENT_LIST_DIR}/streamldTargets.cmake")
-# The name in a build that has the sources, so that a project can go from one to the other.
-if(NOT TARGET streamld_store)
-  add_library(streamld_store ALIAS streamld::store)
-endif()

@@ -4,9 +4,9 @@
 // records its failures. look_up() and write() may be called from any thread.
 
 #include "store/backend/incident_list.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
-#include "store/backend/read_priority.hpp"
 
 #include <functional>
 #include <type_traits>

@@ -2,7 +2,7 @@
 // How a write informs the rest of the engine, whose parts it therefore need not know. engine_core
 // supplies the functions, which run on the engine's loop.
 
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 #include "store/postgres/libpq/fault.hpp"
 
 #include <functional>

@@ -2,6 +2,7 @@
 // The saved offsets of the consumers of a stream. The coroutines implement those of engine.hpp on
 // the engine's loop, and throw store::error. A caller's transaction runs the queries itself.
 
+#include "store/backend/consumer_store.hpp"
 #include "store/common/worker.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

@@ -3,8 +3,8 @@
 // background work. It connects those parts, and starts and stops them. The members are declared in
 // the order of their dependencies. Functions run on the loop unless they say otherwise.
 
-#include "store/common/closer.hpp"
 #include "store/backend/silent_observer.hpp"
+#include "store/common/closer.hpp"
 #include "store/postgres/admin/health_checks.hpp"
 #include "store/postgres/append/appender.hpp"
 #include "store/postgres/append/transaction.hpp"
@@ -27,7 +27,7 @@ public:
     /// The same without blocking the caller.
     boost::asio::awaitable<void> close();
 
-    /// See engine::probe().
+    /// See store_health::probe().
     boost::asio::awaitable<nothing> probe(caller_lane& lane, deadline_t deadline);
 
     /// Any thread.

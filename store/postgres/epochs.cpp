@@ -1,7 +1,7 @@
 #include "store/postgres/epochs.hpp"
 
-#include "store/common/epoch.hpp"
 #include "store/backend/silent_observer.hpp"
+#include "store/common/epoch.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 #include "store/postgres/sql_files.hpp"
 #include "store/postgres/write_transaction.hpp"

@@ -2,7 +2,7 @@
 // The saved positions of consumers that read a pattern, as engine.hpp defines them.
 // The functions run on the engine's loop and throw store::error.
 
-#include "store/engine.hpp"
+#include "store/backend/consumer_store.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 namespace streamld::store::postgres {

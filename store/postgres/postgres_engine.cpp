@@ -1,7 +1,9 @@
 #include "store/postgres/postgres_engine.hpp"
 
+#include "store/backend/rule_store.hpp"
 #include "store/common/json_text.hpp"
 #include "store/common/refusals.hpp"
+#include "store/common/validation.hpp"
 #include "store/postgres/append/amendment.hpp"
 #include "store/postgres/capture/state.hpp"
 #include "store/postgres/consumer_table.hpp"
@@ -25,22 +27,24 @@ namespace {
 using boost::asio::awaitable;
 
 /// A view of the engine whose reads have one priority. It passes each operation to its part.
-class postgres_engine final : public engine,
-                              public retention_store,
-                              public prioritized_engine,
-                              public store_health {
+class postgres_engine final : public backend {
 public:
     postgres_engine(std::shared_ptr<engine_core> core, std::string secret, read_priority priority)
         : core_(std::move(core)), secret_(std::move(secret)),
           lane_(core_->loop, core_->connections, core_->incidents, priority) {
         if (core_->is_read_only())
             lane_.make_read_only([this] { core_->restores.require_no_loss(); });
+        if (priority != read_priority::history) return;
+        live_ = std::make_unique<postgres_engine>(core_, secret_, read_priority::live);
+        service_ = std::make_unique<postgres_engine>(core_, secret_, read_priority::service);
+        live_->owner_ = service_->owner_ = this;
     }
 
     ~postgres_engine() override { core_->stop(); }
 
-    [[nodiscard]] std::unique_ptr<engine> make_view(read_priority priority) override {
-        return std::make_unique<postgres_engine>(core_, secret_, priority);
+    [[nodiscard]] backend& with_priority(read_priority priority) noexcept override {
+        if (priority == read_priority::history) return *owner_;
+        return priority == read_priority::live ? *owner_->live_ : *owner_->service_;
     }
 
     awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
@@ -66,43 +70,30 @@ public:
     awaitable<std::vector<event_page>> read_many(
         std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
     ) override {
-        if (requests.empty()) return engine::read_many(std::move(requests), bytes_max, deadline);
+        for (const read_request& request : requests)
+            require_valid(request);
+        if (requests.empty()) return no_pages();
         return lane_.run_read<&read_pages>(
             deadline, std::ref(core_->restores), std::move(requests), bytes_max
         );
     }
 
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
+        require_valid(request);
         return lane_.run_read<&postgres::find_latest>(deadline, std::move(request));
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
-        return read_entries(std::move(request), true, deadline);
-    }
-
-    awaitable<journal_page>
-    read_journal_without_deletions(journal_request request, deadline_t deadline) override {
-        return read_entries(std::move(request), false, deadline);
-    }
-
-    awaitable<journal_tail> follow_journal(journal_request request, deadline_t deadline) override {
         auto work = [this, request = std::move(request), deadline] {
-            return core_->journal.follow(lane_, request, deadline);
+            return request.wants_events ? core_->journal.follow(lane_, request, deadline)
+                                        : core_->journal.read(lane_, request, deadline);
         };
-        return core_->loop.run<journal_tail>(std::move(work));
+        return core_->loop.run<journal_page>(std::move(work));
     }
 
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
         return lane_.run_read<&postgres::find_publish>(deadline, std::move(stream), std::move(key));
-    }
-
-    awaitable<std::vector<std::uint32_t>> payload_sizes(
-        std::string stream, offset_t after, offset_t through, deadline_t deadline
-    ) override {
-        std::vector<size_request> single(1, {std::move(stream), after, through});
-        size_lists sizes = co_await read_sizes(std::move(single), deadline);
-        co_return std::move(sizes.front());
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
@@ -111,6 +102,7 @@ public:
 
     awaitable<position>
     locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
+        require_valid(start);
         return lane_.run_read<&locate_start>(
             deadline, std::move(stream), std::move(start), std::move(key)
         );
@@ -157,15 +149,17 @@ public:
         return lane_.run_read<&find_deleted_heads>(deadline, std::move(names));
     }
 
-    awaitable<created> create(std::string stream, deadline_t deadline) override {
+    awaitable<created_stream> create(std::string stream, deadline_t deadline) override {
         return lane_.run_write<&create_stream>(deadline, std::move(stream));
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
+        require_valid(request);
         return lane_.run_write<&trim_stream>(deadline, hooks(), std::move(request));
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        require_valid(request);
         return lane_.run_write<&postgres::delete_stream>(deadline, hooks(), std::move(request));
     }
 
@@ -212,28 +206,28 @@ public:
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        require_valid(rule);
         return run_update(set_rule_query(rule), deadline);
     }
 
     awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
         return run_update(remove_rule_query(scope), deadline);
     }
 
     awaitable<std::optional<schema_rules>>
-    schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
-        return lane_.run_read<&read_schemas>(deadline, known_version);
-    }
-
-    awaitable<std::optional<schema_rules>>
-    schema_of(retention_scope scope, deadline_t deadline) override {
-        return lane_.run_read<&read_schema_of>(deadline, std::move(scope));
+    schemas(schema_request request, deadline_t deadline) override {
+        if (request.scope) return lane_.run_read<&read_schema_of>(deadline, *request.scope);
+        return lane_.run_read<&read_schemas>(deadline, request.known_version);
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
+        require_valid(rule);
         return run_update(set_schema_query(rule), deadline);
     }
 
     awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
         return run_update(remove_schema_query(scope), deadline);
     }
 
@@ -243,6 +237,7 @@ public:
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
+        require_valid(request);
         return lane_.run_write<&amend_stream>(deadline, hooks(), std::move(request));
     }
 
@@ -312,17 +307,21 @@ public:
     awaitable<bool> save_pattern_consumer(
         pattern_consumer consumer, std::string expected, deadline_t deadline
     ) override {
+        require_valid(consumer);
         return lane_.run_write<&postgres::save_pattern_consumer>(
             deadline, std::move(consumer), std::move(expected)
         );
     }
 
     awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_update(lease_stream_query(request), deadline);
     }
 
     awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
+        for (const lease_request& request : requests)
+            require_valid(request);
         return run_update(renew_leases_query(requests), deadline);
     }
 
@@ -335,14 +334,6 @@ public:
             return core_->captures.sync(lane_, stream, deadline);
         };
         return core_->loop.run<bool>(std::move(work));
-    }
-
-    awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
-        std::vector<retention_action> single(1);
-        single.front().expected = std::move(expected);
-        single.front().closes = true;
-        const auto results = co_await apply(std::move(single), lock_policy::wait, deadline);
-        co_return results.front().is_closed;
     }
 
     awaitable<void>
@@ -372,13 +363,7 @@ public:
     awaitable<void> close() override { return core_->close(); }
 
 private:
-    awaitable<journal_page>
-    read_entries(journal_request request, bool with_deletions, deadline_t deadline) {
-        auto work = [this, request = std::move(request), with_deletions, deadline] {
-            return core_->journal.read(lane_, request, with_deletions, deadline);
-        };
-        return core_->loop.run<journal_page>(std::move(work));
-    }
+    static awaitable<std::vector<event_page>> no_pages() { co_return std::vector<event_page>(); }
 
     awaitable<void> run_update(query change, deadline_t deadline) {
         co_await lane_.run_write<&write_durably>(deadline, std::move(change));
@@ -389,6 +374,9 @@ private:
     const std::shared_ptr<engine_core> core_;
     const std::string secret_;
     caller_lane lane_;
+    postgres_engine* owner_ = this; // The view for history, which owns the other two.
+    std::unique_ptr<postgres_engine> live_;
+    std::unique_ptr<postgres_engine> service_;
 };
 
 } // namespace
@@ -406,7 +394,7 @@ std::string fault_of_url(const std::string& url) {
     }
 }
 
-std::unique_ptr<engine> open_postgres_engine(
+std::unique_ptr<backend> open_postgres_engine(
     const std::string& url, const open_options& options, store_observer* observer
 ) {
     const dsn where = dsn::parse(url);

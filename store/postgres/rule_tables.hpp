@@ -3,6 +3,7 @@
 // store::error.
 
 #include "store/postgres/libpq/connection.hpp"
+#include "store/schema_rule.hpp"
 
 #include <vector>
 
@@ -23,7 +24,7 @@ list_rules(connection& db, retention_scope from, std::size_t limit, deadline_t d
 [[nodiscard]] query set_schema_query(const schema_rule& rule);
 [[nodiscard]] query remove_schema_query(const retention_scope& scope);
 
-/// As engine::schemas().
+/// As rule_store::schemas().
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline);
 

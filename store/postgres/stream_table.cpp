@@ -141,11 +141,11 @@ awaitable<described_stream> describe_stream(
     co_return described;
 }
 
-awaitable<engine::created> create_stream(connection& db, std::string stream, deadline_t deadline) {
+awaitable<created_stream> create_stream(connection& db, std::string stream, deadline_t deadline) {
     query call(select_stream_from_call(", s.is_new", "streamld.create_stream($1)"), stream);
     const result rows = co_await write_durably(db, std::move(call), deadline);
     const auto [row, is_new] = rows.one<stream_row, bool>();
-    co_return engine::created{.info = row.to_info(std::move(stream)), .is_new = is_new};
+    co_return created_stream{.info = row.to_info(std::move(stream)), .is_new = is_new};
 }
 
 awaitable<stream_info> delete_stream(

@@ -3,6 +3,7 @@
 // engine's loop, and throw store::error. Other subjects use the row types and the parts of SQL to
 // read a stream in the same snapshot as their own rows.
 
+#include "store/backend/log_reader.hpp"
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
@@ -74,7 +75,7 @@ boost::asio::awaitable<described_stream> describe_stream(
     connection& db, std::string stream, std::vector<std::string> attributes, deadline_t deadline
 );
 
-boost::asio::awaitable<engine::created>
+boost::asio::awaitable<created_stream>
 create_stream(connection& db, std::string stream, deadline_t deadline);
 
 boost::asio::awaitable<stream_info> delete_stream(

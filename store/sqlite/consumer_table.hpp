@@ -1,7 +1,7 @@
 #pragma once
 // The saved offsets of consumers. The functions run in the caller's transaction, on its thread.
 
-#include "store/engine.hpp"
+#include "store/backend/consumer_store.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {

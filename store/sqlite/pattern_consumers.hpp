@@ -2,7 +2,7 @@
 // The saved positions of consumers that read a pattern, as engine.hpp defines them.
 // The functions run in the caller's transaction, on the connection's thread.
 
-#include "store/engine.hpp"
+#include "store/backend/consumer_store.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {

@@ -1,8 +1,10 @@
 #include "store/sqlite/sqlite_engine.hpp"
 
-#include "store/common/closer.hpp"
+#include "store/backend/rule_store.hpp"
 #include "store/backend/silent_observer.hpp"
 #include "store/backend/store_health.hpp"
+#include "store/common/closer.hpp"
+#include "store/common/validation.hpp"
 #include "store/sqlite/append/consumer_offsets.hpp"
 #include "store/sqlite/append/publish.hpp"
 #include "store/sqlite/append/transaction.hpp"
@@ -19,7 +21,6 @@
 #include "store/sqlite/watch/restore_marker.hpp"
 #include "store/sqlite/watch/watcher.hpp"
 #include "store/sqlite/writer.hpp"
-#include "store/backend/write_cache.hpp"
 
 #include <sqlite3.h>
 
@@ -52,10 +53,7 @@ auto call_operation(Owner& owner, const Arguments&... arguments) {
 }
 
 // The members' order is the order of construction; close() ends them the other way round.
-class sqlite_engine final : public engine,
-                            public retention_store,
-                            public store_health,
-                            public write_cache {
+class sqlite_engine final : public backend {
 public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
@@ -71,6 +69,10 @@ public:
 
     ~sqlite_engine() override { stop(); }
 
+    [[nodiscard]] backend& with_priority(read_priority /*priority*/) noexcept override {
+        return *this;
+    }
+
     [[gnu::flatten]] awaitable<append_outcome>
     append(append_request request, deadline_t deadline) override {
         if (space_.is_spent()) require_space();
@@ -78,6 +80,7 @@ public:
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_read<&reader::read>(deadline, std::move(request));
     }
 
@@ -87,6 +90,7 @@ public:
 
     awaitable<position>
     locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
+        require_valid(start);
         return run_read<&reader::locate>(
             deadline, std::move(stream), std::move(start), std::move(key)
         );
@@ -118,6 +122,8 @@ public:
     awaitable<std::vector<event_page>> read_many(
         std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
     ) override {
+        for (const read_request& request : requests)
+            require_valid(request);
         return run_read<&reader::read_many>(deadline, std::move(requests), bytes_max);
     }
 
@@ -131,18 +137,13 @@ public:
     }
 
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_read<&reader::find_latest>(deadline, std::move(request));
     }
 
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
         return run_read<&reader::find_publish>(deadline, std::move(stream), std::move(key));
-    }
-
-    awaitable<std::vector<std::uint32_t>> payload_sizes(
-        std::string stream, offset_t after, offset_t through, deadline_t deadline
-    ) override {
-        return run_read<&reader::payload_sizes>(deadline, std::move(stream), after, through);
     }
 
     awaitable<described_stream> describe(
@@ -172,29 +173,21 @@ public:
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
-        return run_read<&sqlite::read_journal>(deadline, std::move(request), true);
-    }
-
-    awaitable<journal_page>
-    read_journal_without_deletions(journal_request request, deadline_t deadline) override {
-        return run_read<&sqlite::read_journal>(deadline, std::move(request), false);
+        return run_read<&sqlite::read_journal>(deadline, std::move(request));
     }
 
     awaitable<std::optional<schema_rules>>
-    schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
-        return run_read<&read_schemas>(deadline, known_version);
+    schemas(schema_request request, deadline_t deadline) override {
+        if (request.scope) return run_read<&read_schema_of>(deadline, *request.scope);
+        return run_read<&read_schemas>(deadline, request.known_version);
     }
 
-    awaitable<std::optional<schema_rules>>
-    schema_of(retention_scope scope, deadline_t deadline) override {
-        return run_read<&read_schema_of>(deadline, std::move(scope));
-    }
-
-    awaitable<created> create(std::string stream, deadline_t deadline) override {
+    awaitable<created_stream> create(std::string stream, deadline_t deadline) override {
         return run_write<&ensure_stream>(deadline, std::move(stream));
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_write<&trim_and_request_sweep>(deadline, std::move(request));
     }
 
@@ -216,6 +209,7 @@ public:
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_write<&remove_stream>(deadline, std::move(request));
     }
 
@@ -248,17 +242,21 @@ public:
     awaitable<bool> save_pattern_consumer(
         pattern_consumer consumer, std::string expected, deadline_t deadline
     ) override {
+        require_valid(consumer);
         return run_write<&sqlite::save_pattern_consumer>(
             deadline, std::move(consumer), std::move(expected)
         );
     }
 
     awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
+        require_valid(request);
         return run_update<&sqlite::lease_stream>(deadline, std::move(request));
     }
 
     awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
+        for (const lease_request& request : requests)
+            require_valid(request);
         return run_update<&sqlite::renew_leases>(deadline, std::move(requests));
     }
 
@@ -268,8 +266,9 @@ public:
         co_return co_await run_write<&sqlite::expire_due>(deadline, request);
     }
 
-    awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
-        return run_write<&abandon_stream>(deadline, std::move(expected));
+    /// A capture's triggers publish in the transaction that changes its table.
+    awaitable<bool> sync_capture(std::string /*stream*/, deadline_t /*deadline*/) override {
+        co_return true;
     }
 
     awaitable<std::vector<retention_state>>
@@ -318,18 +317,22 @@ public:
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        require_valid(rule);
         return run_update<&save_rule>(deadline, std::move(rule));
     }
 
     awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
         return run_update<&delete_rule>(deadline, std::move(scope));
     }
 
     awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
         return run_update<&delete_schema>(deadline, std::move(scope));
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
+        require_valid(rule);
         const std::size_t bytes = write_bytes + rule.schema.size();
         auto work = [rule = std::move(rule)](write_transaction& transaction) {
             save_schema(transaction.database(), rule);
@@ -339,6 +342,7 @@ public:
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
+        require_valid(request);
         if (space_.is_spent()) require_space();
         checked_append publish;
         publish.request = std::move(request.append);
@@ -370,8 +374,6 @@ public:
     }
 
     [[nodiscard]] incident_list& incidents() noexcept override { return incidents_; }
-
-    void limit_cache(std::size_t bytes) noexcept override { writer_.limit_cache(bytes); }
 
     awaitable<diagnosis> check(work_item work, deadline_t deadline) override {
         diagnosis found;
@@ -497,7 +499,7 @@ private:
 
 } // namespace
 
-std::unique_ptr<engine>
+std::unique_ptr<backend>
 open_sqlite_engine(const std::string& path, const open_options& options, store_observer* observer) {
     return std::make_unique<sqlite_engine>(path, options, observer);
 }

@@ -2,7 +2,8 @@
 // The SQLite engine: checks requests on the caller's thread, then hands them to the writer or a
 // reader thread.
 
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
+#include "store/backend/observer.hpp"
 #include "store/options.hpp"
 
 #include <memory>
@@ -10,7 +11,7 @@
 
 namespace streamld::store::sqlite {
 
-[[nodiscard]] std::unique_ptr<engine>
+[[nodiscard]] std::unique_ptr<backend>
 open_sqlite_engine(const std::string& path, const open_options& options, store_observer* observer);
 
 [[nodiscard]] std::string library_version();

@@ -2,7 +2,7 @@
 // Streams, with their attributes and deletions, and the store's metadata. The functions
 // run in the caller's transaction, on the connection's thread.
 
-#include "store/engine.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
@@ -43,7 +43,7 @@ struct stream_row {
 /// been recreated. The head and the change number are 0 if the name was never deleted.
 [[nodiscard]] stream_row find_deletion(connection& db, const std::string& name);
 
-/// As engine::streams().
+/// As log_reader::streams().
 [[nodiscard]] std::vector<stream_row> list_streams(
     connection& db, const std::string& prefix, const std::string& after, std::size_t limit
 );

@@ -35,7 +35,8 @@ public:
 } // namespace
 
 writer::writer(engine_services& engine, const open_options& options, signals tell)
-    : engine_(engine), tell_(std::move(tell)), queue_(options) {
+    : engine_(engine), tell_(std::move(tell)), queue_(options),
+      cache_bytes_(std::min(options.cache_bytes_max, stream_cache::default_bytes)) {
     open(); // This finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
@@ -199,12 +200,12 @@ void writer::open() {
     };
     const patience how_long{engine_.settings.busy_timeout, meanwhile};
     db_ = std::make_unique<open_database>(engine_, how_long, sweep_);
+    db_->transaction.streams().set_size(cache_bytes_);
 }
 
 write_transaction& writer::begin() {
     engine_.files.check();
     if (!db_) open();
-    db_->transaction.streams().set_size(cache_bytes_);
     const bool has_foreign = db_->transaction.begin();
     if (has_foreign) db_->sweeps.find_work();
     is_idle_ = false;

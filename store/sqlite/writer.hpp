@@ -66,10 +66,6 @@ public:
 
     [[nodiscard]] std::size_t waiting() const noexcept { return queue_.size(); }
 
-    void limit_cache(std::size_t bytes) noexcept {
-        cache_bytes_ = std::min(bytes, stream_cache::default_bytes);
-    }
-
     /// Takes nothing new, finishes what waits, joins. Blocks.
     void stop();
 
@@ -101,7 +97,7 @@ private:
     engine_services& engine_;
     const signals tell_;
     write_queue queue_;
-    std::atomic<std::size_t> cache_bytes_ = stream_cache::default_bytes;
+    const std::size_t cache_bytes_;
 
     // Only for the writer's thread.
     sweep_plan sweep_;

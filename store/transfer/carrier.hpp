@@ -3,8 +3,11 @@
 // engine, it preserves sequence numbers, epochs and timestamps. Each call handles many streams.
 // Blocking; one thread. Throws store::error with a detail for the operator.
 
+#include "store/backend/consumer_store.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/common/copy_marks.hpp"
 #include "store/common/row_mapping.hpp"
+#include "store/schema_rule.hpp"
 #include "store/transfer/records.hpp"
 
 #include <memory>

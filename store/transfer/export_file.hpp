@@ -2,7 +2,9 @@
 // Reads and writes the NDJSON format of exports, which docs/development/export-format.md describes.
 // Blocking; one thread. Throws store::error with a detail for the operator.
 
+#include "store/backend/consumer_store.hpp"
 #include "store/common/encoding.hpp"
+#include "store/schema_rule.hpp"
 #include "store/transfer/journal_origins.hpp"
 #include "store/transfer/records.hpp"
 
@@ -19,7 +21,7 @@ namespace streamld::store {
 struct export_header {
     std::uint64_t streams = 0;
     std::uint64_t events = 0;
-    std::int64_t version = 1;
+    std::int64_t version = 5;
     journal_origins origins; // The journals that the export reproduces completely.
     std::set<std::string> safeguards;
 };

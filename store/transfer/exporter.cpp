@@ -1,9 +1,9 @@
 // An export scans each table once, in the order of stream names, and merges the rows.
 
 #include "store/common/fingerprint.hpp"
-#include "store/transfer/moving.hpp"
 #include "store/transfer/carrier.hpp"
 #include "store/transfer/export_file.hpp"
+#include "store/transfer/moving.hpp"
 #include "store/transfer/safeguards.hpp"
 
 namespace streamld::store {
@@ -76,35 +76,20 @@ journal_origins exported_origins(const journal_page& journal) {
     return origins;
 }
 
-/// Chooses the lowest version that has all the features in use, so that older releases can import.
 export_header make_header(carrier& from, const std::string& prefix) {
     export_header header;
-    const auto require_version = [&header](std::int64_t version) {
-        header.version = std::max(header.version, version);
-    };
     for (const auto rows = from.scan(export_table::streams, prefix); rows->next();) {
         const auto row = rows->get<exported_stream_row>();
         const stream_bounds& bounds = row.info.bounds;
         ++header.streams;
         header.events += static_cast<std::uint64_t>(bounds.head - bounds.horizon + row.kept_events);
-        if (bounds.floor() < bounds.horizon) require_version(4);
     }
-    for (const auto rows = from.scan(export_table::rules, prefix); rows->next();) {
-        const auto rule = rows->get<retention_rule>();
-        require_version(rule.keep_latest || rule.keep_from_snapshot || rule.tombstone_age ? 4 : 2);
-        if (rule.close_after) require_version(5);
-    }
+    // A downgrade imports an export with 0.4.0, which knows all but these payloads.
     for (const auto rows = from.scan(export_table::expiries, prefix);
          header.version < 6 && rows->next();) {
         const auto [stream, expiry] = rows->get<std::tuple<std::string_view, expiry_record>>();
-        require_version(expiry.payload.empty() ? 5 : 6);
+        if (!expiry.payload.empty()) header.version = 6;
     }
-    if (from.scan(export_table::pattern_consumers, prefix)->next()) require_version(5);
-    if (from.scan(export_table::schemas, prefix)->next()) require_version(3);
-    if (from.scan(export_table::attributes, prefix)->next()) require_version(2);
-    for (const auto rows = from.scan(export_table::deletions, prefix);
-         header.version < 2 && rows->next();)
-        if (read_final_deletion(*rows)) require_version(2);
     // A pattern could match streams that a partial export lacks, so its positions must get a gap.
     if (prefix.empty()) header.origins = exported_origins(from.journal());
     for (const auto rows = from.scan(export_table::safeguards, ""); rows->next();)

@@ -1,9 +1,9 @@
 // An import reads one block of lines at a time. After the block's checksum, it compares the lines
 // with the target, and queues a step for everything that the target lacks.
 
-#include "store/transfer/moving.hpp"
 #include "store/transfer/export_validator.hpp"
 #include "store/transfer/import_writer.hpp"
+#include "store/transfer/moving.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // The records that exports, imports and mirrors pass between stores. A `position` is that of the
 // record's journal entry in the source, or 0 if it is unknown. Values; any thread.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 namespace streamld::store {
 

@@ -1,8 +1,8 @@
 #pragma once
 // What a look through a whole store found, in the same words for every engine. Values only.
 
-#include "store/engine.hpp"
 #include "store/job.hpp"
+#include "store/requests.hpp"
 
 #include <cstddef>
 #include <cstdint>

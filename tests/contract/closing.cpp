@@ -36,7 +36,7 @@ append_request end_of(const std::string& stream) {
 }
 
 // One event after the other until the stream's end; counts what was accepted.
-awaitable<void> publish_until_the_end(streamld::store::engine& engine, offset_t& accepted) {
+awaitable<void> publish_until_the_end(streamld::store::backend& engine, offset_t& accepted) {
     try {
         for (;;) {
             auto request = one_event("a", "1");
@@ -49,7 +49,7 @@ awaitable<void> publish_until_the_end(streamld::store::engine& engine, offset_t&
 }
 
 awaitable<void>
-count_if_closed(streamld::store::engine& engine, std::string stream, int& accepted, int& refused) {
+count_if_closed(streamld::store::backend& engine, std::string stream, int& accepted, int& refused) {
     auto request = one_event(stream, "1");
     try {
         co_await engine.append(std::move(request), in_time());

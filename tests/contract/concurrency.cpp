@@ -19,7 +19,7 @@ struct receipt {
 
 // Publishes one event after the other to two streams in turn, and keeps what was acknowledged.
 boost::asio::awaitable<void> publish_in_turn(
-    streamld::store::engine& engine, std::string who, int count, std::vector<receipt>& kept
+    streamld::store::backend& engine, std::string who, int count, std::vector<receipt>& kept
 ) {
     for (int i = 0; i < count; ++i) {
         receipt got;

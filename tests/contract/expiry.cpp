@@ -168,7 +168,11 @@ CONTRACT_CASE(an_expired_stream_is_abandoned_in_every_kind_of_read) {
 
 CONTRACT_CASE(only_an_unchanged_local_stream_can_be_abandoned) {
     const auto abandon = [&](const streamld::store::stream_info& expected) {
-        return store.loop.await(store.engine().abandon(expected, in_time()));
+        const std::vector<streamld::store::retention_action> single(
+            1, {.expected = expected, .closes = true}
+        );
+        const auto locks = streamld::store::lock_policy::wait;
+        return store.loop.await(store.engine().apply(single, locks, in_time())).front().is_closed;
     };
     store.publish("a", "1");
     auto seen = store.locate("a", streamld::store::start_kind::live).info;

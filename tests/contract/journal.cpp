@@ -112,7 +112,7 @@ CONTRACT_CASE(read_without_deletions_has_all_other_entries) {
     store.append(last_event("a", "2"));
 
     const auto page =
-        store.loop.await(store.engine().read_journal_without_deletions({}, in_time()));
+        store.loop.await(store.engine().read_journal({.wants_deletions = false}, in_time()));
 
     BOOST_TEST_REQUIRE(page.entries.size() == 2U);
     BOOST_TEST(page.entries[0].through == 2);
@@ -125,16 +125,17 @@ CONTRACT_CASE(following_the_journal_returns_the_same_entries_as_reading_it) {
     store.append(last_event("b", "2"));
     delete_stream(store, "a");
 
-    const auto tail = store.loop.await(store.engine().follow_journal({}, in_time()));
+    const auto tail =
+        store.loop.await(store.engine().read_journal({.wants_events = true}, in_time()));
 
     const auto page = journal_page(store);
     const auto members = [](const streamld::store::journal_entry& e) {
         return std::tie(e.position, e.kind, e.stream, e.epoch, e.after, e.through);
     };
     BOOST_TEST(page.entries.size() == 3U);
-    BOOST_TEST(std::ranges::equal(tail.page.entries, page.entries, {}, members, members));
-    BOOST_TEST(tail.page.epoch == page.epoch);
-    BOOST_TEST(tail.page.scanned == page.head);
+    BOOST_TEST(std::ranges::equal(tail.entries, page.entries, {}, members, members));
+    BOOST_TEST(tail.epoch == page.epoch);
+    BOOST_TEST(tail.scanned == page.head);
 }
 
 CONTRACT_CASE(transaction_is_entered_only_if_it_commits) {

@@ -3,6 +3,7 @@
 // the order of what it was told.
 
 #include "contract/contract_case.hpp"
+#include "store/backend/log_writer.hpp"
 
 #include <algorithm>
 
@@ -90,7 +91,7 @@ public:
 
     ~listening_engine() override { run_loop().await(engine_->close()); }
 
-    store::engine* operator->() noexcept { return engine_.get(); }
+    store::backend* operator->() noexcept { return engine_.get(); }
 
     [[nodiscard]] std::vector<std::string> heard() const {
         const std::lock_guard lock(mutex_);
@@ -128,7 +129,7 @@ private:
 
     mutable std::mutex mutex_;
     std::vector<std::string> heard_;
-    std::unique_ptr<store::engine> engine_;
+    std::unique_ptr<store::backend> engine_;
 };
 
 } // namespace streamld::tests::life

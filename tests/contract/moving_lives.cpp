@@ -80,15 +80,13 @@ BOOST_DATA_TEST_CASE(all_of_them_reach_every_engine_also_when_imported_twice, en
     }
 }
 
-BOOST_DATA_TEST_CASE(export_without_them_is_one_that_older_programs_take, engines(), tried) {
+BOOST_DATA_TEST_CASE(an_export_has_the_version_that_a_downgrade_can_import, engines(), tried) {
     contract_store source(tried);
     source.fixture.publish("a", "1");
     set_rule(source.fixture, keeping(1, "b"));
     amend(source.fixture, noting(source.fixture, "c", {{"n", "v"}}));
 
-    BOOST_TEST(exported(*source.storage, "a").find("\"version\":1,") != std::string::npos);
-    BOOST_TEST(exported(*source.storage, "b").find("\"version\":2,") != std::string::npos);
-    BOOST_TEST(exported(*source.storage, "c").find("\"version\":2,") != std::string::npos);
+    BOOST_TEST(exported(*source.storage, "").contains("\"version\":5,"));
 }
 
 BOOST_DATA_TEST_CASE(import_neither_deletes_nor_gives_a_number_twice, engines(), tried) {

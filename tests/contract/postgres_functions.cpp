@@ -120,9 +120,7 @@ BOOST_AUTO_TEST_CASE(sql_and_the_engine_split_the_same_wrappers_and_read_them_ba
         request.stream = stream;
         const auto page =
             store.loop.await(store.engine().read(request, streamld::tests::in_time()));
-        const auto sizes =
-            store.loop.await(store.engine().payload_sizes(stream, 0, 9, streamld::tests::in_time())
-            );
+        const auto sizes = store.payload_sizes({stream, 0, 9});
         for (std::size_t i = 0; i < wrappers.size(); ++i) {
             BOOST_TEST(sizes.at(i) == wrappers[i].second.size());
             BOOST_TEST(page.events.at(i).content_type == wrappers[i].first);

@@ -14,7 +14,6 @@ using streamld::store::lock_policy;
 using streamld::store::offset_t;
 using streamld::store::pattern_consumer;
 using streamld::store::retention_action;
-using streamld::store::retention_store_of;
 using streamld::store::ruled_stream;
 using streamld::tests::contract_store;
 using streamld::tests::engines;
@@ -44,7 +43,7 @@ void run_plain_sql(const std::string& url, const char* postgres, const char* sql
 
 std::vector<streamld::store::retention_state>
 inspect(store_fixture& store, const std::vector<ruled_stream>& streams) {
-    return store.loop.await(retention_store_of(store.engine()).inspect(streams, 1, in_time()));
+    return store.loop.await(store.engine().inspect(streams, 1, in_time()));
 }
 
 void save_position(store_fixture& store, const pattern_consumer& consumer) {
@@ -57,9 +56,8 @@ std::string consumer_pages(
 ) {
     std::string text;
     for (pattern_consumer after;;) {
-        const auto page = store.loop.await(
-            retention_store_of(store.engine()).pattern_consumers_of(names, after, limit, in_time())
-        );
+        const auto page =
+            store.loop.await(store.engine().pattern_consumers_of(names, after, limit, in_time()));
         if (page.empty()) return text;
         for (const pattern_consumer& each : page)
             text += each.pattern + '/' + each.consumer + '=' + each.position + ' ';
@@ -85,8 +83,7 @@ BOOST_DATA_TEST_CASE(inspect_finds_the_events_that_exceed_each_age, engines(), t
     for (std::int64_t cutoff = 1; cutoff <= 22; ++cutoff)
         wanted.push_back({"a", {.age = 100 - cutoff}});
 
-    const auto states =
-        store.loop.await(retention_store_of(store.engine()).inspect(wanted, 100'005, in_time()));
+    const auto states = store.loop.await(store.engine().inspect(wanted, 100'005, in_time()));
 
     BOOST_TEST(!states.at(0).info.bounds.exists);
     for (offset_t cutoff = 1; cutoff <= 22; ++cutoff) {
@@ -112,8 +109,7 @@ BOOST_DATA_TEST_CASE(
     const std::vector<ruled_stream> wanted{
         {"a", rule}, {"a", rule, 0, 4}, {"a", rule, 4, 4}, {"a", rule, 7, 100}};
 
-    const auto states =
-        store.loop.await(retention_store_of(store.engine()).inspect(wanted, 100'000, in_time()));
+    const auto states = store.loop.await(store.engine().inspect(wanted, 100'000, in_time()));
 
     BOOST_TEST(states.at(0).old_through == 6);
     BOOST_TEST(states.at(0).next_event_at / 1000 == 99);
@@ -139,9 +135,8 @@ CONTRACT_CASE(a_batch_omits_only_the_changes_whose_conditions_fail) {
     for (const char* stream : {"revived", "active"})
         store.publish(stream, "4");
 
-    const auto results = store.loop.await(
-        retention_store_of(store.engine()).apply(batch, lock_policy::skip, in_time())
-    );
+    const auto results =
+        store.loop.await(store.engine().apply(batch, lock_policy::skip, in_time()));
 
     for (std::size_t i = 0; i < 5; ++i) {
         const auto bounds = store.info(batch[i].expected.stream).value().bounds;
@@ -157,7 +152,7 @@ CONTRACT_CASE(a_batch_omits_only_the_changes_whose_conditions_fail) {
 
 BOOST_DATA_TEST_CASE(only_postgres_limits_a_group_to_one_leader, engines(), tried) {
     contract_store opened(tried);
-    auto& batches = retention_store_of(opened.fixture.engine());
+    auto& batches = opened.fixture.engine();
     const auto claim = [&](const char* group, const char* owner, int seconds) {
         return opened.fixture.loop.await(
             batches.claim_leadership({group, owner, std::chrono::seconds(seconds)}, in_time())
@@ -176,7 +171,7 @@ BOOST_DATA_TEST_CASE(only_postgres_limits_a_group_to_one_leader, engines(), trie
 BOOST_DATA_TEST_CASE(only_postgres_passes_on_the_reports_of_its_leaders, engines(), tried) {
     using texts = std::vector<std::string>;
     contract_store opened(tried);
-    auto& retention = retention_store_of(opened.fixture.engine());
+    auto& retention = opened.fixture.engine();
     const auto reports_after = [&](const char* owner, int milliseconds, const char* report) {
         const std::chrono::milliseconds duration(milliseconds);
         opened.fixture.loop.await(
@@ -203,7 +198,7 @@ BOOST_DATA_TEST_CASE(only_postgres_passes_on_the_reports_of_its_leaders, engines
 BOOST_DATA_TEST_CASE(protected_streams_are_listed_once_in_byte_order, engines(), tried) {
     contract_store opened(tried);
     store_fixture& store = opened.fixture;
-    auto& retention = retention_store_of(store.engine());
+    auto& retention = store.engine();
     BOOST_TEST(store.loop.await(retention.protected_streams(in_time())).empty());
 
     store.publish("unprotected", "1");
@@ -256,8 +251,7 @@ BOOST_DATA_TEST_CASE(a_lifetime_ends_at_the_next_event_of_its_key, engines(), tr
     const std::vector<streamld::store::lifetime_request> ranges{
         {"a", 0, 10}, {"missing", 0, 10}, {"a", 2, 2}, {"a", 5, 10}};
 
-    const auto lists =
-        store.loop.await(retention_store_of(store.engine()).read_lifetimes(ranges, in_time()));
+    const auto lists = store.loop.await(store.engine().read_lifetimes(ranges, in_time()));
 
     std::string found;
     for (const auto& list : lists) {

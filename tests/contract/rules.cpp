@@ -54,7 +54,7 @@ CONTRACT_CASE(sizes_are_the_bytes_of_the_payloads_that_are_kept) {
     store.publish("a", '"' + std::string(50'000, 'x') + '"');
     store.trim("a", 1);
     const auto sizes = [&](const char* stream, offset_t after, offset_t through) {
-        return store.loop.await(store.engine().payload_sizes(stream, after, through, in_time()));
+        return store.payload_sizes({stream, after, through});
     };
 
     BOOST_TEST(sizes("a", 0, 99) == (std::vector<std::uint32_t>{2, 4, 50'002}));

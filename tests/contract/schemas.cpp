@@ -2,6 +2,7 @@
 
 #include "contract/life_verbs.hpp"
 #include "store/open/maintenance.hpp"
+#include "store/schema_rule.hpp"
 
 #include <sstream>
 
@@ -17,7 +18,7 @@ static void set_schema(store_fixture& store, const schema_rule& rule) {
 }
 
 static auto schemas(store_fixture& store, std::optional<std::int64_t> known = {}) {
-    return store.loop.await(store.engine().schemas(known, in_time()));
+    return store.loop.await(store.engine().schemas({known}, in_time()));
 }
 
 CONTRACT_CASE(each_change_gives_another_version) {
@@ -38,7 +39,7 @@ CONTRACT_CASE(each_change_gives_another_version) {
 
 CONTRACT_CASE(one_schema_is_read_with_its_stamp) {
     const auto schema_of = [&store](const streamld::store::retention_scope& scope) {
-        return store.loop.await(store.engine().schema_of(scope, in_time())).value();
+        return store.loop.await(store.engine().schemas({.scope = scope}, in_time())).value();
     };
     const schema_rule own{{"a", false}, "true"};
     set_schema(store, own);

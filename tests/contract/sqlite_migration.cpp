@@ -100,8 +100,7 @@ BOOST_AUTO_TEST_CASE(wrappers_are_split_and_read_back_unchanged) {
 
     BOOST_TEST(value("SELECT count(attributes) FROM streamld_event") == "2");
     const auto events = store.read_all("w").events;
-    const auto sizes =
-        store.loop.await(store.engine().payload_sizes("w", 0, 3, streamld::tests::in_time()));
+    const auto sizes = store.payload_sizes({"w", 0, 3});
     for (std::size_t at = 0; at < wrappers.size(); ++at) {
         BOOST_TEST(events.at(at).payload == wrappers[at].payload);
         BOOST_TEST(events.at(at).content_type == wrappers[at].content_type);

@@ -86,7 +86,7 @@ struct staged_file : streamld::tests::life_file {
         const auto latest = store.loop.await(engine.find_latest({"s0", 0, at}, in_time()));
         for (const auto offset : store.read({.stream = "s0", .offsets = latest.offsets}).offsets())
             out << ' ' << offset;
-        for (const auto size : store.loop.await(engine.payload_sizes("s0", at, at + 3, in_time())))
+        for (const auto size : store.payload_sizes({"s0", at, at + 3}))
             out << ' ' << size;
     }
 

@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(two_engines_share_a_file) {
     constexpr int publishers = 16;
     constexpr int count = 10;
     store_fixture other("sqlite:" + path);
-    const auto publish_all = [&](streamld::store::engine& engine) {
+    const auto publish_all = [&](streamld::store::backend& engine) {
         streamld::tests::run_loop loop;
         auto publisher = [&engine]() -> boost::asio::awaitable<void> {
             for (int i = 0; i < count; ++i) {

@@ -15,6 +15,9 @@ BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
 
+STORE_BASE = {"store", "store/backend", "store/common"}
+BELOW_ENGINES = STORE_BASE | {"store/capture", "store/transfer"}
+
 # The lowest directory of each engine, which has its connection to the database.
 DRIVERS = {"postgres": "store/postgres/libpq", "sqlite": "store/sqlite/file"}
 # The subjects of each engine, with the others that each may include.
@@ -42,9 +45,14 @@ SUBJECTS = {
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
     "store": set(),
-    **{driver: {"store"} for driver in DRIVERS.values()},
-    **{f"store/{engine}": {"store", driver} for engine, driver in DRIVERS.items()},
-    **{f"store/{engine}/{subject}": {"store", DRIVERS[engine], f"store/{engine}"}
+    "store/backend": {"store"},
+    "store/common": {"store", "store/backend"},
+    "store/capture": STORE_BASE,
+    "store/transfer": STORE_BASE,
+    "store/open": BELOW_ENGINES,
+    **{driver: BELOW_ENGINES for driver in DRIVERS.values()},
+    **{f"store/{engine}": BELOW_ENGINES | {driver} for engine, driver in DRIVERS.items()},
+    **{f"store/{engine}/{subject}": BELOW_ENGINES | {DRIVERS[engine], f"store/{engine}"}
        | {f"store/{engine}/{name}" for name in below}
        for engine, subjects in SUBJECTS.items() for subject, below in subjects.items()},
     "gateway/base": set(),
@@ -77,12 +85,12 @@ LAYERS = {
     "gateway": {"base", "cli"},  # main.cpp and allocator.cpp
 }
 
-BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
+BOOST_SMALL = {"algorithm", "asio", "system", "assert", "config", "core", "throw_exception"}
 # folder: the Boost libraries that it may use; the others may use any but Beast
 BOOST = {
-    "store": BOOST_SMALL | {"json", "pfr"},
     **{folder: BOOST_SMALL | {"endian", "pfr"} for folder in LAYERS if folder.startswith("store/")},
-    "gateway/base": BOOST_SMALL | {"intrusive", "scope_exit"},
+    **{folder: BOOST_SMALL | {"json", "pfr"} for folder in BELOW_ENGINES},
+    "gateway/base": BOOST_SMALL | {"intrusive", "locale", "scope_exit"},
 }
 
 # header: the files that may include it
@@ -101,8 +109,11 @@ FENCED = {
     r"<libpq-fe\.h>": r"store/postgres/libpq/[^/]+\.cpp",
 }
 
-# What stands above the engines in store/, so that no arrow runs back up.
-ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open/open_store.hpp", "store/open/maintenance.hpp", "store/store.hpp"}
+# The public library. Its sources stand above all other directories of store/, and only programs include these headers.
+LIBRARY_SOURCE = re.compile(r"store/\w+\.cpp")
+LIBRARY_HEADERS = {"store/engine.hpp", "store/store.hpp"}
+
+ENGINE_FOLDER = re.compile(r"store/(sqlite|postgres)")
 
 # These files connect the directories of an engine, whose other files may not include them.
 ENGINE_TOP = re.compile(r"store/(postgres/(postgres_engine|engine_core)|sqlite/(sqlite_engine|writer))\.[ch]pp")
@@ -120,13 +131,13 @@ READS_BY_NUMBER = re.compile(
 # Pure text functions, which every layer may include.
 SHARED_TEXT = {f"store/common/{name}.hpp" for name in ("byte_search", "encoding", "file_kind", "json_text")}
 
-# The only ones that name a concrete engine.
-NAME_ENGINES = {"store/capture/operations.cpp", "store/open/open_store.cpp", "store/open/maintenance.cpp"}
+# The only files that name a concrete engine. They stand above both engines.
+NAME_ENGINES = re.compile(r"store/(open/\w+|capture/operations)\.cpp")
 
 # The operations that api/ may call on the shared engine. All others are reads, which go through the shard's read_queue.
 UNLIMITED_OPERATIONS = {
-    "create", "delete_stream", "figures", "forget_consumer", "lease_stream", "probe", "remove_rule", "rewind_consumer",
-    "save_offset", "save_pattern_consumer", "set_rule", "sync_capture", "trim",
+    "create", "delete_stream", "figures", "forget_consumer", "incidents", "lease_stream", "probe", "remove_rule",
+    "rewind_consumer", "save_offset", "save_pattern_consumer", "set_rule", "sync_capture", "trim",
 }
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(<[^>]+>|"[^"]+")', re.MULTILINE)
@@ -145,14 +156,18 @@ def project_fault(path, folder, target):
         return "project includes start at a layer, like \"store/event.hpp\" or \"hub/stream/cursor.hpp\""
     if ENGINE_TOP.fullmatch(path) and included.startswith(folder):
         return None
-    if ENGINE_TOP.fullmatch(target) and folder.startswith("store/"):
+    if ENGINE_TOP.fullmatch(target) and ENGINE_FOLDER.match(folder):
         return "a part of the engine may not include the engine"
+    if target in LIBRARY_HEADERS and folder != "store":
+        return "use the roles in store/backend/ instead of the library's interface"
     if included == folder or target in SHARED_TEXT:
         return None
-    if re.match(r"store/(sqlite|postgres)", included) and not folder.startswith("store/"):
-        return None if path in NAME_ENGINES else f"an engine is named only in {' and '.join(sorted(NAME_ENGINES))}"
-    if target in ABOVE_ENGINES and folder.startswith("store/"):
-        return "an engine may not include what opens it"
+    if ENGINE_FOLDER.match(included) and not ENGINE_FOLDER.match(folder):
+        return None if NAME_ENGINES.fullmatch(path) else "only store/open/ may name an engine"
+    if included.startswith("store/") and (LIBRARY_SOURCE.fullmatch(path) or NAME_ENGINES.fullmatch(path)):
+        return None
+    if included.startswith("store/") and folder.startswith("gateway"):
+        included = "store"
     name = included.removeprefix("gateway/")
     return None if name in LAYERS[folder] else f"{folder} may not include {name}"
 
@@ -182,7 +197,7 @@ def faults_in(path, text):
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: {call.group(1)}: read with exchange::read()"
     for use in re.finditer(r"\basio::detached\b", text):
         yield f"{path}:{text.count(chr(10), 0, use.start()) + 1}: asio::detached: let a nursery own the coroutine"
-    if folder.startswith("store/") and not READS_BY_NUMBER.fullmatch(path):
+    if ENGINE_FOLDER.match(folder) and not READS_BY_NUMBER.fullmatch(path):
         for call in COLUMN_BY_NUMBER.finditer(text):
             yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: read rows as a row type"
 
@@ -220,6 +235,9 @@ def self_check():
         ("store/postgres/watch/a.cpp", '"store/postgres/append/a.hpp"'),
         ("store/postgres/a.cpp", '"store/postgres/engine_core.hpp"'),
         ("store/postgres/read/a.cpp", '"store/postgres/engine_core.hpp"'),
+        ("store/store.hpp", '"store/backend/backend.hpp"'), ("store/backend/a.hpp", '"store/common/a.hpp"'),
+        ("store/common/a.cpp", '"store/transfer/a.hpp"'), ("store/capture/a.cpp", '"store/open/open_store.hpp"'),
+        ("store/sqlite/a.cpp", '"store/store.hpp"'), ("gateway/hub/hub.cpp", '"store/engine.hpp"'),
     ]
     good = [
         ("store/open/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),

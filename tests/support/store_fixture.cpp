@@ -231,8 +231,12 @@ read_result store_fixture::read_all(const std::string& stream, offset_t after) {
     return read(std::move(request));
 }
 
+std::vector<std::uint32_t> store_fixture::payload_sizes(store::size_request range) {
+    return loop.await(engine_->read_sizes({std::move(range)}, in_time())).front();
+}
+
 std::optional<store::stream_info> store_fixture::info(const std::string& stream) {
-    return loop.await(engine_->info(stream, in_time()));
+    return loop.await(checked().info(stream, in_time()));
 }
 
 store::position store_fixture::locate(
@@ -246,7 +250,7 @@ store::position store_fixture::locate(
     start.kind = kind;
     start.value = value;
     start.consumer = consumer;
-    return loop.await(engine_->locate(stream, std::move(start), key, in_time()));
+    return loop.await(checked().locate(stream, std::move(start), key, in_time()));
 }
 
 store::trim_outcome store_fixture::trim(const std::string& stream, offset_t through) {
@@ -263,11 +267,11 @@ store::trim_outcome store_fixture::trim(store::trim_request request) {
 store::save_outcome store_fixture::save_offset(
     const std::string& stream, const std::string& consumer, offset_t offset
 ) {
-    return loop.await(engine_->save_offset(stream, consumer, offset, in_time()));
+    return loop.await(checked().save_offset(stream, consumer, offset, in_time()));
 }
 
 offset_t store_fixture::get_offset(const std::string& stream, const std::string& consumer) {
-    return loop.await(engine_->get_offset(stream, consumer, in_time()));
+    return loop.await(checked().get_offset(stream, consumer, in_time()));
 }
 
 void store_fixture::transact(std::function<boost::asio::awaitable<void>(store::tx_handle&)> work) {

@@ -4,6 +4,7 @@
 
 #include "store/engine.hpp"
 #include "store/open/open_store.hpp"
+#include "store/tx_handle.hpp"
 #include "support/run_loop.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -113,6 +114,7 @@ public:
     store::offset_t close_stream(const std::string& stream);
     read_result read(store::read_request request);
     read_result read_all(const std::string& stream, store::offset_t after = 0);
+    std::vector<std::uint32_t> payload_sizes(store::size_request range);
     std::optional<store::stream_info> info(const std::string& stream);
     store::position locate(
         const std::string& stream,
@@ -128,7 +130,10 @@ public:
     store::offset_t get_offset(const std::string& stream, const std::string& consumer);
     void transact(std::function<boost::asio::awaitable<void>(store::tx_handle&)> work);
 
-    [[nodiscard]] store::engine& engine() noexcept { return *engine_; }
+    [[nodiscard]] store::backend& engine() noexcept { return *engine_; }
+
+    /// The library's interface, which also checks names and offsets.
+    [[nodiscard]] store::engine checked() noexcept { return store::engine(*engine_); }
 
     run_loop loop;
     recording_observer observer;
@@ -136,7 +141,7 @@ public:
 private:
     std::string url_;
     store::open_options options_;
-    std::unique_ptr<store::engine> engine_;
+    std::unique_ptr<store::backend> engine_;
 };
 
 [[nodiscard]] store::append_request

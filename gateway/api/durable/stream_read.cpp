@@ -81,7 +81,7 @@ read_partial_character(exchange& request, store::offset_t after) {
         .after = std::max<store::offset_t>(after - 3, 0),
         .through = after};
     wanted.bytes_max = std::numeric_limits<std::size_t>::max();
-    const auto page = co_await request.read(&store::engine::read, std::move(wanted));
+    const auto page = co_await request.read(&store::log_reader::read, std::move(wanted));
     std::string end;
     for (const auto& event : page.events) {
         const std::string_view bytes = store::as_published(event).payload;

@@ -3,8 +3,8 @@
 #include "api/read/replica_wait.hpp"
 #include "base/moment.hpp"
 #include "retention/pattern_guard.hpp"
-#include "store/common/attributed.hpp"
 #include "store/backend/retention_store.hpp"
+#include "store/common/attributed.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -26,22 +26,24 @@ is_exempt_from_expiry(exchange& request, const store::retention_rule& rule) {
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
     streams.front().rule.expire_at = rule.expire_at;
-    const read_queue::slot engine = co_await request.take_read_slot();
-    auto& rules = store::retention_store_of(*engine);
+    const read_queue::slot slot = co_await request.take_read_slot();
     const auto states =
-        co_await rules.inspect(std::move(streams), present_moment(), request.deadline());
+        co_await request.engine().inspect(std::move(streams), present_moment(), request.deadline());
     retention::findings found{states.front()};
     if (found.is_protected || found.is_needed_by_capture) co_return true;
     if (!rule.guard_consumers) co_return false;
     std::vector<retention::findings*> one{&found};
-    co_await retention::find_pattern_consumers(*engine, std::move(one), request.deadline());
+    co_await retention::find_pattern_consumers(
+        request.engine(), std::move(one), request.deadline()
+    );
     co_return found.pattern_handled_through < found.info.bounds.head;
 }
 
 boost::asio::awaitable<store::described_stream>
 describe_unexpired(exchange& request, std::vector<std::string> attributes) {
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
-        auto found = co_await request.read(&store::engine::describe, request.names[0], attributes);
+        auto found =
+            co_await request.read(&store::log_reader::describe, request.names[0], attributes);
         if (!is_expired(found)) co_return found;
         // Only the primary knows whether the stream was renewed, and its deletion will arrive.
         if (is_replica(request.shard)) co_return found;
@@ -67,7 +69,7 @@ boost::asio::awaitable<content_type> find_native_type(exchange& request) {
     store::read_request oldest;
     oldest.stream = request.names[0];
     oldest.events_max = 1;
-    const auto page = co_await request.read(&store::engine::read, std::move(oldest));
+    const auto page = co_await request.read(&store::log_reader::read, std::move(oldest));
     const auto type = page.events.empty() ? std::string_view()
                                           : store::as_published(page.events.front()).content_type;
     const bool is_json = type.empty() || store::is_json_type(type);

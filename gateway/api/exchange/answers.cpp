@@ -171,7 +171,7 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
 }
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {
-    auto info = co_await request.read(&store::engine::info, std::move(stream));
+    auto info = co_await request.read(&store::log_reader::info, std::move(stream));
     if (!info)
         throw problem(
             kind::unknown_stream,

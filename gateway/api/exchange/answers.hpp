@@ -3,7 +3,6 @@
 
 #include "api/exchange/exchange.hpp"
 #include "net/response.hpp"
-#include "store/engine.hpp"
 
 #include <optional>
 #include <string>

@@ -140,7 +140,7 @@ head_condition read_head_condition(const net::request& head) {
 boost::asio::awaitable<std::optional<store::offset_t>>
 choose_expected_head(exchange& request, head_condition asked) {
     if (asked.is_settled()) co_return asked.head;
-    const auto known = co_await request.read(&store::engine::info, request.names[0]);
+    const auto known = co_await request.read(&store::log_reader::info, request.names[0]);
     if (asked.is_existing_enough) co_return known ? std::nullopt : std::optional{impossible_head};
     const auto now = known ? known->bounds.head : 0;
     const auto is_named = std::find(asked.or_else.begin(), asked.or_else.end(), now);

@@ -100,11 +100,16 @@ struct exchange {
         return method == "GET" ? shard.hub.queue : shard.writer_reads;
     }
 
+    /// The view of the store whose priority is that of queue(). Hold a slot while you read it.
+    [[nodiscard]] store::backend& engine() const noexcept {
+        return method == "GET" ? shared.engine : shared.service_engine;
+    }
+
     /// Reads the store within the limit on concurrent reads, as in
-    /// `read(&store::engine::info, name)`. This adds the engine and the deadline as arguments.
+    /// `read(&store::log_reader::info, name)`. This adds the engine and the deadline as arguments.
     template <class Operation, class... Arguments>
     [[nodiscard]] auto read(Operation operation, Arguments... arguments) const {
-        return queue().run(deadline(), operation, std::move(arguments)...);
+        return queue().run_on(engine(), deadline(), operation, std::move(arguments)...);
     }
 
     /// For a read that has no final deadline argument.

@@ -122,7 +122,7 @@ problem::problem(kind which, std::string detail)
     : problem(which, page_of(which).status, std::move(detail)) {}
 
 problem::problem(kind which, int status, std::string detail)
-    : which_(which), status_(status), detail_(to_valid_utf8(detail)) {}
+    : which_(which), status_(status), detail_(replace_invalid_utf8(detail)) {}
 
 problem::problem(const store::error& fault)
     : problem(translate(fault.which()).which, detail_of(fault)) {

@@ -110,7 +110,7 @@ answer_t get_event(exchange& request) {
     wanted.after = number > 0 ? number - 1 : 0;
     wanted.through = number > 0 ? number : 1;
     wanted.events_max = 1;
-    const auto page = co_await request.read(&store::engine::read, std::move(wanted));
+    const auto page = co_await request.read(&store::log_reader::read, std::move(wanted));
     check_exists(number, page);
 
     auto answer = event_answer(request, page, form);

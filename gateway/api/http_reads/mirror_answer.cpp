@@ -10,6 +10,7 @@
 #include "mirror/answering.hpp"
 #include "mirror/digest.hpp"
 #include "mirror/status.hpp"
+#include "store/backend/store_health.hpp"
 
 #include <list>
 
@@ -73,12 +74,12 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
         return request.rights.may(auth::right::subscribe, stream);
     };
     for (;;) {
-        read_queue::slot engine = co_await request.take_read_slot();
+        read_queue::slot slot = co_await request.take_read_slot();
         reauthorize(request);
-        const mirror::source from{*engine, may_read, request.deadline()};
+        const mirror::source from{request.engine(), may_read, request.deadline()};
         const mirror::progress before = progress(); // The answer has at least that much.
         mirror::answer given = co_await mirror::find_answer(from, asked);
-        engine.reset();
+        slot.reset();
         given.upstream = before;
         auto stale = find_stale(request, asked);
         const bool has_other_stale = mirror::stale_digest(stale) != asked.known_stale.value_or("");

@@ -10,7 +10,7 @@
 namespace streamld::api {
 
 inline boost::asio::awaitable<bool> is_abandoned(exchange& request) {
-    const auto info = co_await request.read(&store::engine::info, request.names[0]);
+    const auto info = co_await request.read(&store::log_reader::info, request.names[0]);
     co_return info && info->bounds.is_abandoned;
 }
 

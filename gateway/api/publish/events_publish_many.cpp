@@ -98,7 +98,7 @@ check_batch_schemas(exchange& request, std::span<stream_batch> batches) {
         if (!batch.verdict.violation) continue;
         // A batch that was stored before the schema changed must get its original outcome.
         if (const std::string& key = batch.publish.idempotency_key; !key.empty()) {
-            auto lookup = request.read(&store::engine::find_publish, batch.stream, key);
+            auto lookup = request.read(&store::log_writer::find_publish, batch.stream, key);
             const auto earlier = co_await std::move(lookup);
             if (earlier) continue;
         }

@@ -7,7 +7,7 @@
 #include "api/http/parameters.hpp"
 #include "api/services/settings.hpp"
 #include "net/request.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <chrono>
 #include <memory>

@@ -97,7 +97,7 @@ store::append_request streaming_writer::make_batch(std::size_t count) const {
 
 boost::asio::awaitable<void> streaming_writer::find_earlier_batch() {
     if (earlier_) co_return;
-    auto lookup = request_.read(&store::engine::find_publish, options_.stream, batch_key());
+    auto lookup = request_.read(&store::log_writer::find_publish, options_.stream, batch_key());
     earlier_ = co_await std::move(lookup);
     may_be_retry_ = earlier_.has_value();
 }

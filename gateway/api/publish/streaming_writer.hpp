@@ -7,7 +7,6 @@
 
 #include "api/publish/write_admission.hpp"
 #include "retention/leases.hpp"
-#include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

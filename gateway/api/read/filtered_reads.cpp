@@ -46,9 +46,10 @@ boost::asio::awaitable<measured_events> measure_last(
     read_queue& queue, const std::string& stream, search_cursor search, std::size_t bytes_max
 ) {
     const offset_t after = std::max<offset_t>(search.through - search.count, 0);
-    const std::vector<std::uint32_t> sizes = co_await queue.run(
-        queue.deadline(), &store::engine::payload_sizes, stream, after, search.through
-    );
+    std::vector<store::size_request> range(1, {stream, after, search.through});
+    const store::size_lists lists =
+        co_await queue.run(queue.deadline(), &store::log_reader::read_sizes, std::move(range));
+    const std::vector<std::uint32_t>& sizes = lists.front();
     backward_count count(search.count, bytes_max);
     const auto fits = [&count](std::uint32_t size) { return count.add(size); };
     const auto end = std::find_if_not(sizes.rbegin(), sizes.rend(), fits);
@@ -87,7 +88,7 @@ public:
                 }
             }
             // Each read takes its own slot, so that long searches take turns with other reads.
-            const auto page = co_await queue_.run(deadline, &store::engine::read, request_);
+            const auto page = co_await queue_.run(deadline, &store::log_reader::read, request_);
             if (page.events.empty()) break;
             for (const store::event_view& event : page.events)
                 if (view_.matches(event)) matches.push_back({event.offset, event.payload.size()});
@@ -132,7 +133,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     const store::start_point live;
     const std::string key = view.only_key();
     const store::position current =
-        co_await queue.run(deadline, &store::engine::locate, stream, live, key);
+        co_await queue.run(deadline, &store::log_reader::locate, stream, live, key);
     const store::stream_bounds& bounds = current.info.bounds;
     const offset_t end = std::min(search.through, bounds.head);
     if (is_measured && std::exchange(search.through, end) > end)
@@ -174,7 +175,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
 }
 
 boost::asio::awaitable<bool> may_have_matches(
-    store::engine& engine,
+    store::log_reader& engine,
     store::read_request request,
     const view_options& view,
     store::deadline_t deadline

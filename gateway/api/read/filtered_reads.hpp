@@ -5,7 +5,6 @@
 #include "hub/hub.hpp"
 #include "hub/read_notice.hpp"
 #include "hub/view.hpp"
-#include "store/engine.hpp"
 
 #include <functional>
 
@@ -39,7 +38,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.
 boost::asio::awaitable<bool> may_have_matches(
-    store::engine& engine,
+    store::log_reader& engine,
     store::read_request request,
     const view_options& view,
     store::deadline_t deadline

@@ -126,7 +126,9 @@ boost::asio::awaitable<pattern_opening> open_pattern(
     if (!consumer.empty() && !start.after) {
         const std::string pattern = consumer_pattern(request.pattern->names);
         read_queue& queue = shard.hub.queue;
-        const auto saved = co_await queue.run(queue.deadline(), load_position, pattern, consumer);
+        const auto saved = co_await queue.run_on(
+            shard.shared.engine, queue.deadline(), load_position, pattern, consumer
+        );
         start.after = parse_position(saved).value_or(journal_position());
     }
     const feed_key feed{request.pattern->names, format, request.view};
@@ -191,7 +193,7 @@ boost::asio::awaitable<void> locate_end(exchange& client, subscribe_request& req
     const store::start_point until{store::start_kind::moment, request.until_ms.value()};
     read_queue& queue = client.shard.hub.queue;
     const store::position end = co_await queue.run(
-        queue.deadline(), &store::engine::locate, request.stream, until, std::string()
+        queue.deadline(), &store::log_reader::locate, request.stream, until, std::string()
     );
     request.through = end.after;
     if (request.epoch.empty()) request.epoch = end.info.bounds.epoch;

@@ -1,6 +1,7 @@
 #include "api/read/replica_wait.hpp"
 
 #include "hub/pattern/journal_slice.hpp"
+#include "store/backend/store_health.hpp"
 #include "store/common/epoch.hpp"
 #include "store/errors.hpp"
 
@@ -69,7 +70,7 @@ awaitable<bool> has_replayed_position(shard_services& shard, const journal_posit
     const store::journal_request only_head{.entries_max = 0};
     read_queue& queue = shard.hub.queue;
     const auto journal =
-        co_await queue.run(queue.deadline(), &store::engine::read_journal, only_head);
+        co_await queue.run(queue.deadline(), &store::log_reader::read_journal, only_head);
     const journal_position head{journal.epoch, {journal.head}, 0, store::origins_of(journal)};
     co_return includes_position(head, position);
 }

@@ -1,5 +1,7 @@
 #include "api/read/saved_offsets.hpp"
 
+#include "store/common/validation.hpp"
+
 #include <utility>
 
 namespace streamld::api {
@@ -7,6 +9,7 @@ namespace streamld::api {
 boost::asio::awaitable<offset_outcome> save_offset(
     shard_services& shard, std::string stream, std::string consumer, offset_to_save wanted
 ) {
+    store::require_consumer_name(consumer);
     const auto deadline = std::chrono::steady_clock::now() + shard.settings.store_timeout;
     try {
         co_return co_await shard.shared.engine.save_offset(

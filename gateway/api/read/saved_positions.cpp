@@ -5,7 +5,10 @@
 namespace streamld::api {
 
 boost::asio::awaitable<std::string> load_position(
-    store::engine& log, std::string pattern, std::string consumer, store::deadline_t deadline
+    store::consumer_store& log,
+    std::string pattern,
+    std::string consumer,
+    store::deadline_t deadline
 ) {
     const auto found = co_await log.pattern_consumers(std::move(pattern), consumer, 1, deadline);
     if (found.empty() || found.front().consumer != consumer) co_return "";
@@ -22,8 +25,9 @@ boost::asio::awaitable<saved_position> save_position(
     for (;;) {
         read_queue::slot engine = co_await shard.writer_reads.take_slot(deadline);
         // In this order, a position that another client has just saved is not beyond the head.
-        const std::string saved =
-            co_await load_position(*engine, wanted.pattern, wanted.consumer, deadline);
+        const std::string saved = co_await load_position(
+            shard.shared.service_engine, wanted.pattern, wanted.consumer, deadline
+        );
         const store::journal_page journal = co_await engine->read_journal(head_only, deadline);
         engine.reset(); // The write can wait for a lock.
         const auto place = resolve_position(journal, wanted.position);

@@ -10,7 +10,10 @@ namespace streamld::api {
 
 /// Returns an empty string if the consumer has saved nothing.
 boost::asio::awaitable<std::string> load_position(
-    store::engine& log, std::string pattern, std::string consumer, store::deadline_t deadline
+    store::consumer_store& log,
+    std::string pattern,
+    std::string consumer,
+    store::deadline_t deadline
 );
 
 struct saved_position {

@@ -9,7 +9,6 @@
 #include "hub/read_notice.hpp"
 #include "hub/reads/shared_reads.hpp"
 #include "hub/view.hpp"
-#include "store/engine.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -13,6 +13,7 @@ namespace {
 
 hub_limits with_shared_state(hub_limits limits, const shared_services& shared) {
     limits.memory = shared.limits.memory;
+    limits.incidents = &shared.engine.incidents();
     if (const mirror::status* const mirroring = shared.mirroring)
         limits.mirrored.find_state = [mirroring](const std::string& stream) {
             return mirroring->state_of(stream);

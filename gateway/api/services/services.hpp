@@ -22,7 +22,6 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "retention/leases.hpp"
-#include "store/backend/read_priority.hpp"
 
 #include <atomic>
 #include <functional>
@@ -50,7 +49,7 @@ struct shard_services;
 
 /// One per gateway. Any thread can use it.
 struct shared_services {
-    store::engine& engine;
+    store::backend& engine;
     streamld::fanout& fanout;
     auth::authenticator& authenticator;
     retention::rule_registry& retention_rules;
@@ -62,8 +61,8 @@ struct shared_services {
     std::function<std::string(const metrics_filter&)> metrics_text; // Renders /metrics.
 
     // Reads through these views of the engine do not wait behind those of clients.
-    store::engine& live_engine = store::with_priority(engine, store::read_priority::live);
-    store::engine& service_engine = store::with_priority(engine, store::read_priority::service);
+    store::backend& live_engine = engine.with_priority(store::read_priority::live);
+    store::backend& service_engine = engine.with_priority(store::read_priority::service);
 
     auth::tickets tickets{authenticator, engine.secret()};
     journal_follower journal{live_engine, fanout};

@@ -20,7 +20,6 @@ struct settings {
     std::chrono::milliseconds heartbeat{15'000};          // --heartbeat
     std::chrono::milliseconds store_timeout{10'000};      // One read or write of the store.
     std::chrono::milliseconds drain{10'000};              // --drain
-    bool may_commit_inline = true;                        // --inline-commit, which has no effect
     bool may_gzip_reads = true;                           // --http-compression
     bool may_deflate_websockets = false;                  // --websocket-compression
     std::size_t subscriptions_per_connection_max = 1000;

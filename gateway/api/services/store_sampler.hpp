@@ -4,7 +4,8 @@
 // sample is taken only on request, one at a time, and is shared by all callers for a while: the
 // load on the store does not grow with their number. Any thread.
 
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
+#include "store/backend/consumer_store.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -49,7 +50,7 @@ class store_sampler {
 public:
     using sample_ptr = std::shared_ptr<const store_sample>;
 
-    explicit store_sampler(store::engine& engine) : engine_(engine) {}
+    explicit store_sampler(store::backend& engine) : engine_(engine) {}
 
     /// Returns a current sample, never null. `timeout` limits each read of the store, and the wait
     /// for a sample that another caller is taking. Throws store::error.
@@ -59,7 +60,7 @@ private:
     boost::asio::awaitable<sample_ptr>
     read(sample_ptr previous, std::chrono::milliseconds timeout) const;
 
-    store::engine& engine_;
+    store::backend& engine_;
 
     std::mutex mutex_; // Guards what follows.
     sample_ptr latest_;

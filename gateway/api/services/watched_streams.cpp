@@ -1,6 +1,7 @@
 #include "api/services/watched_streams.hpp"
 
 #include "auth/grant.hpp"
+#include "store/requests.hpp"
 
 #include <algorithm>
 #include <map>
@@ -23,7 +24,7 @@ using stream_map = std::map<std::string, store::stream_info>;
 
 /// False: there may be more than it has added.
 boost::asio::awaitable<bool>
-add_matches(store::engine& log, std::string pattern, store::deadline_t deadline, stream_map& to) {
+add_matches(store::backend& log, std::string pattern, store::deadline_t deadline, stream_map& to) {
     const auto star = pattern.find('*');
     const std::string prefix = pattern.substr(0, star);
     // Names come in byte order: one that is spelt out is the first that begins so.
@@ -44,7 +45,7 @@ add_matches(store::engine& log, std::string pattern, store::deadline_t deadline,
 
 } // namespace
 
-watched_streams::watched_streams(store::engine& log, std::vector<std::string> patterns)
+watched_streams::watched_streams(store::backend& log, std::vector<std::string> patterns)
     : log_(log), patterns_(std::move(patterns)) {}
 
 boost::asio::awaitable<watched_streams::figures_ptr> watched_streams::figures() {

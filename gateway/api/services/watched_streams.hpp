@@ -4,7 +4,7 @@
 // thread.
 
 #include "metrics/stream_figures.hpp"
-#include "store/engine.hpp"
+#include "store/backend/backend.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -19,7 +19,7 @@ namespace streamld::api {
 class watched_streams {
 public:
     /// `patterns` of names; `*` is any run of characters.
-    watched_streams(store::engine& log, std::vector<std::string> patterns);
+    watched_streams(store::backend& log, std::vector<std::string> patterns);
 
     using figures_ptr = std::shared_ptr<const chosen_streams>;
 
@@ -29,7 +29,7 @@ public:
 private:
     boost::asio::awaitable<figures_ptr> read() const;
 
-    store::engine& log_;
+    store::backend& log_;
     const std::vector<std::string> patterns_;
 
     std::mutex mutex_; // Guards what follows.

@@ -78,7 +78,7 @@ std::string counts_between(const std::vector<store::offset_t>& firsts) {
 answer_t tell_activity(exchange& request) {
     const activity_span asked = read_span(request.query);
     const auto found =
-        co_await request.read(&store::engine::find_moments, request.names[0], asked.borders());
+        co_await request.read(&store::log_reader::find_moments, request.names[0], asked.borders());
     if (!found.bounds.exists)
         throw problem(
             kind::unknown_stream,

@@ -15,7 +15,7 @@ answer_t get_consumer(exchange& request) {
     // The bounds are read first. Otherwise a save and a trim between the two reads would make
     // handled events count as lost.
     const auto info = co_await require_stream(request, stream);
-    const auto offset = co_await request.read(&store::engine::get_offset, stream, consumer);
+    const auto offset = co_await request.read(&store::consumer_store::get_offset, stream, consumer);
 
     const auto head = std::max(info.bounds.head, offset);
     auto answer = json_answer(200);

@@ -12,7 +12,8 @@ answer_t list_consumers(exchange& request) {
     // The bounds are read first. Otherwise a save and a trim between the two reads would make
     // handled events count as lost.
     const auto info = co_await require_stream(request, request.names[0]);
-    const auto consumers = co_await request.read(&store::engine::consumers, request.names[0]);
+    const auto consumers =
+        co_await request.read(&store::consumer_store::consumers, request.names[0]);
 
     std::string list = "[";
     for (const auto& each : consumers) {

@@ -79,7 +79,7 @@ boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
 boost::asio::awaitable<bool>
 removes_kept_events(exchange& request, const store::trim_request& wanted) {
     if (wanted.keep_latest) co_return false;
-    const auto info = co_await request.read(&store::engine::info, wanted.stream);
+    const auto info = co_await request.read(&store::log_reader::info, wanted.stream);
     co_return info && info->bounds.floor() < std::min(wanted.through, info->bounds.horizon);
 }
 

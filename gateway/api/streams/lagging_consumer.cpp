@@ -45,14 +45,15 @@ describe_lagging_consumer(exchange& request, store::offset_t through) {
 boost::asio::awaitable<std::optional<pattern_progress>> read_pattern_progress(exchange& request) {
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
-    const read_queue::slot engine = co_await request.take_read_slot();
-    const auto states = co_await store::retention_store_of(*engine).inspect(
-        std::move(streams), present_moment(), request.deadline()
-    );
+    const read_queue::slot slot = co_await request.take_read_slot();
+    const auto states =
+        co_await request.engine().inspect(std::move(streams), present_moment(), request.deadline());
     retention::findings found{states.front()};
     if (!found.info.bounds.exists) co_return std::nullopt;
     std::vector<retention::findings*> one{&found};
-    co_await retention::find_pattern_consumers(*engine, std::move(one), request.deadline());
+    co_await retention::find_pattern_consumers(
+        request.engine(), std::move(one), request.deadline()
+    );
     const store::pattern_consumer& slowest = found.pattern_consumer;
     if (slowest.pattern.empty()) co_return std::nullopt;
     co_return pattern_progress{

@@ -79,7 +79,7 @@ answer_t save_pattern_consumer(exchange& request) {
 answer_t forget_pattern_consumer(exchange& request) {
     const auto named = named_consumer(request, auth::right::admin);
     refuse_conditions(request.request());
-    store::engine& engine = request.shared.engine;
+    store::consumer_store& engine = request.shared.engine;
     const store::deadline_t deadline = request.deadline();
     for (bool is_deleted = false; !is_deleted;) {
         const std::string saved =
@@ -102,7 +102,7 @@ answer_t list_pattern_consumers(exchange& request) {
     std::string list;
     for (std::size_t count = 0; count < limit;) {
         const auto found =
-            co_await request.read(&store::engine::pattern_consumers, pattern, from, 1000U);
+            co_await request.read(&store::consumer_store::pattern_consumers, pattern, from, 1000U);
         if (found.empty()) break;
         from = found.back().consumer + ' ';
         for (const store::pattern_consumer& one : found) {

@@ -38,8 +38,9 @@ collect_rules(exchange& request, bool of_prefixes, const name_range& names, rule
     std::optional<std::string> from = names.text;
     if (of_prefixes == list.start().is_prefix) from = std::max(names.text, list.start().name);
     while (from && is_within(*from) && !list.has_more()) {
-        const auto page =
-            co_await request.queue().run(deadline, retention::read_rule_page, of_prefixes, *from);
+        const auto page = co_await request.queue().run_on(
+            request.engine(), deadline, retention::read_rule_page, of_prefixes, *from
+        );
         retention::rule_table rules;
         rules.replace(retention::source::store, page.range, page.rules);
         rules.replace(retention::source::configuration, page.range, configured->rules);
@@ -85,9 +86,10 @@ rule_warnings(exchange& request, retention::proposed_change change) {
     std::vector<std::string> warnings;
     std::string star = co_await literal_star_warning(request, change.scope, "/retention");
     if (!star.empty()) warnings.push_back(std::move(star));
-    const read_queue::slot engine = co_await request.take_read_slot();
-    const auto stream =
-        co_await retention::find_unprotected_table(*engine, request.shared.retention_rules, change);
+    const read_queue::slot slot = co_await request.take_read_slot();
+    const auto stream = co_await retention::find_unprotected_table(
+        request.engine(), request.shared.retention_rules, change
+    );
     if (stream)
         warnings.push_back(
             "stream " + *stream +
@@ -105,9 +107,9 @@ answer_t preview_rule_change(exchange& request, retention::proposed_change chang
         throw problem(kind::invalid_parameter, "`after` must be the `next` of the previous page");
     std::string warnings;
     if (after.empty()) warnings = co_await rule_warnings(request, change);
-    const read_queue::slot engine = co_await request.take_read_slot();
+    const read_queue::slot slot = co_await request.take_read_slot();
     const retention::preview_page page = co_await retention::preview_change(
-        *engine, request.shared.retention_rules, std::move(change), std::move(after)
+        request.engine(), request.shared.retention_rules, std::move(change), std::move(after)
     );
 
     std::string streams = "[";

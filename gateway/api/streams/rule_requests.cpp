@@ -76,7 +76,7 @@ boost::asio::awaitable<std::string> literal_star_warning(
 ) {
     const std::size_t star = scope.name.find('*');
     if (scope.is_prefix || star == std::string::npos) co_return "";
-    const auto info = co_await request.read(&store::engine::info, scope.name);
+    const auto info = co_await request.read(&store::log_reader::info, scope.name);
     if (info) co_return "";
     co_return "the * is taken literally, and no stream has this name; for all streams with a "
               "prefix, use " +

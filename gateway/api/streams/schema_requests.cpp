@@ -42,8 +42,8 @@ bool asks_to_enforce(const parameters& query) {
 }
 
 boost::asio::awaitable<void> refresh_schemas(exchange& request) {
-    const read_queue::slot engine = co_await request.take_read_slot();
-    co_await request.shared.schema_rules.refresh(*engine, request.deadline());
+    const read_queue::slot slot = co_await request.take_read_slot();
+    co_await request.shared.schema_rules.refresh(request.engine(), request.deadline());
 }
 
 } // namespace

@@ -17,7 +17,7 @@ answer_t create_stream(exchange& request) {
     const auto expected = co_await choose_expected_head(request, std::move(condition));
     if (expected.value_or(0) > 0) {
         // A stream that does not exist has head 0, and must not be created in vain.
-        const auto known = co_await request.read(&store::engine::info, request.names[0]);
+        const auto known = co_await request.read(&store::log_reader::info, request.names[0]);
         if (!known) throw store::another_head(0);
     }
     const auto made = co_await request.shared.engine.create(request.names[0], request.deadline());

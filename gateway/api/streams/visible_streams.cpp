@@ -44,7 +44,7 @@ void keep_visible(const access& rights, stream_list found, stream_list& visible)
 } // namespace
 
 boost::asio::awaitable<stream_list> visible_streams(
-    store::engine& from,
+    store::log_reader& from,
     const access& rights,
     std::string prefix,
     std::string after,

@@ -3,7 +3,7 @@
 // On the session's coroutine.
 
 #include "api/exchange/access.hpp"
-#include "store/engine.hpp"
+#include "store/backend/log_reader.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -15,7 +15,7 @@ namespace streamld::api {
 
 /// The next `count` in byte order of names, or all there are. `from` and `rights` outlive the call.
 boost::asio::awaitable<std::vector<store::stream_info>> visible_streams(
-    store::engine& from,
+    store::log_reader& from,
     const access& rights,
     std::string prefix,
     std::string after,

@@ -6,7 +6,7 @@
 
 #include "api/http/problem.hpp"
 #include "hub/name_map.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <string>
 

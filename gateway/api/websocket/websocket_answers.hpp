@@ -5,7 +5,7 @@
 
 #include "hub/pattern/journal_position.hpp"
 #include "hub/stream/stream_start.hpp"
-#include "store/engine.hpp"
+#include "store/backend/consumer_store.hpp"
 
 #include <string>
 #include <string_view>

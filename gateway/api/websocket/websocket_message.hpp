@@ -8,7 +8,6 @@
 #include "api/read/subscribe_request.hpp"
 #include "api/websocket/linked_terms.hpp"
 #include "encoding/json_members.hpp"
-#include "store/engine.hpp"
 
 #include <optional>
 #include <span>

@@ -19,7 +19,7 @@ constexpr int conflated_journal_pages_max = 256;
 class slice_conflator {
 public:
     slice_conflator(
-        store::engine& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
+        store::log_reader& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
     )
         : log_(log), latest_(latest), limits_(limits), wanted_(std::move(wanted)),
           room_(limits.page_events_max) {}
@@ -116,7 +116,7 @@ private:
         co_return true;
     }
 
-    store::engine& log_;
+    store::log_reader& log_;
     latest_reads& latest_;
     const hub_limits& limits_;
     slice_request wanted_;
@@ -129,7 +129,7 @@ private:
 } // namespace
 
 boost::asio::awaitable<journal_slice> read_conflated_slice(
-    store::engine& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
+    store::log_reader& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
 ) {
     slice_conflator conflator(log, latest, limits, std::move(wanted));
     co_return co_await conflator.read();

@@ -10,7 +10,7 @@ namespace streamld {
 /// Like read_slice(), but returns only the newest event of each stream and key as of the entry
 /// `wanted.through`. It ignores `wanted.key`.
 boost::asio::awaitable<journal_slice> read_conflated_slice(
-    store::engine& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
+    store::log_reader& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
 );
 
 } // namespace streamld

@@ -15,7 +15,7 @@ constexpr std::size_t followed_streams_max = 64;
 /// A binary search whose result is between `low` and `high`. It keeps only the events that can
 /// still be the earliest, and their `older` is the head of their stream at `low`.
 struct entry_search {
-    store::engine& log;
+    store::log_reader& log;
     const hub_limits& limits;
     journal_position at;
     std::vector<sought_event> events;
@@ -77,7 +77,7 @@ struct entry_search {
 } // namespace
 
 boost::asio::awaitable<std::int64_t>
-entry_before(store::engine& log, hub_limits limits, entry_request wanted, search_timer timer) {
+entry_before(store::log_reader& log, hub_limits limits, entry_request wanted, search_timer timer) {
     constexpr std::int64_t step_growth = 8;
     const std::size_t scanned_max = std::max(limits.page_events_max, 2 * wanted.events.size());
     std::int64_t step = wanted.is_near ? 2 * std::ssize(wanted.events) : wanted.end.place.entry;

@@ -27,6 +27,6 @@ struct entry_request {
 /// Returns the last entry, up to that of `wanted.end`, that precedes all the events. Throws
 /// store::error.
 boost::asio::awaitable<std::int64_t>
-entry_before(store::engine& log, hub_limits limits, entry_request wanted, search_timer timer);
+entry_before(store::log_reader& log, hub_limits limits, entry_request wanted, search_timer timer);
 
 } // namespace streamld

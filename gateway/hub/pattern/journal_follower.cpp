@@ -23,7 +23,7 @@ std::size_t estimate_memory(const journal_slice::piece& piece) {
 
 } // namespace
 
-journal_follower::journal_follower(store::engine& engine, fanout& changes)
+journal_follower::journal_follower(store::log_reader& engine, fanout& changes)
     : engine_(engine), fanout_(changes), jobs_(turn_, log::failed_jobs_of("hub")) {
     fanout_.set_journal_observer(this);
 }

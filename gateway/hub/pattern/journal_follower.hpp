@@ -41,7 +41,7 @@ public:
         friend bool operator==(const interest&, const interest&) = default;
     };
 
-    journal_follower(store::engine& engine, fanout& changes);
+    journal_follower(store::log_reader& engine, fanout& changes);
     ~journal_follower();
 
     /// The body of the follower's thread. A test can poll loop() instead.
@@ -94,7 +94,7 @@ private:
     void notify_watches(std::size_t shard);
     void update_all_shards();
 
-    store::engine& engine_;
+    store::log_reader& engine_;
     fanout& fanout_;
     hub_limits limits_;
     boost::asio::io_context loop_{1};

@@ -1,6 +1,6 @@
 #pragma once
-// A reader's place in any set of streams: one in the store's journal (store/backend/journal.hpp). Clients
-// see it as a short text that they do not look into. Values; any thread.
+// A reader's place in any set of streams: one in the store's journal (store/backend/journal.hpp).
+// Clients see it as a short text that they do not look into. Values; any thread.
 
 #include "store/event.hpp"
 #include "store/transfer/journal_origins.hpp"

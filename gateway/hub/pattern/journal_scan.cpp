@@ -110,7 +110,7 @@ awaitable<scan_slice> journal_scan::read_events() {
     if (!reads.empty()) {
         read_queue& queue = hub_.queue;
         pages = co_await queue.run(
-            queue.deadline(), &store::engine::read_many, std::move(reads), model.bytes_max
+            queue.deadline(), &store::log_reader::read_many, std::move(reads), model.bytes_max
         );
     }
     scan_slice slice = plan_->join(std::move(pages), limits);

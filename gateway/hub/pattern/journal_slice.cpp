@@ -55,7 +55,10 @@ judge_position(const journal_position& position, const std::string& epoch, std::
 }
 
 boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
-    store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
+    store::log_reader& log,
+    const hub_limits& limits,
+    const slice_request& wanted,
+    journal_slice& slice
 ) {
     const journal_place& from = wanted.from.place;
     store::journal_request request;
@@ -71,21 +74,19 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
     const auto left = std::max<std::int64_t>(wanted.through - request.after, 1);
     request.entries_max = std::min(limits.page_events_max, static_cast<std::size_t>(left));
     if (wanted.from.epoch.empty() || ranges.empty()) request.entries_max = 0;
-    store::journal_page journal;
-    if (wanted.prefetches) {
-        auto tail = co_await log.follow_journal(std::move(request), read_deadline(limits));
-        journal = std::move(tail.page);
-        slice.prefetched = std::move(tail.events);
-    } else if (std::cmp_greater(wanted.from.began - request.after, limits.page_events_max)) {
-        // The reader needs the deletions after `began`, so this page must end there. For a short
-        // range, skipping is not worth that extra page.
-        journal =
-            co_await log.read_journal_without_deletions(std::move(request), read_deadline(limits));
+    // The reader needs the deletions after `began`, so a page without them must end there. For a
+    // short range, skipping them is not worth that extra page.
+    const bool skips_deletions =
+        !wanted.prefetches &&
+        std::cmp_greater(wanted.from.began - request.after, limits.page_events_max);
+    request.wants_deletions = !skips_deletions;
+    request.wants_events = wanted.prefetches;
+    auto journal = co_await log.read_journal(std::move(request), read_deadline(limits));
+    slice.prefetched = std::move(journal.events);
+    if (skips_deletions) {
         journal.scanned = std::min(journal.scanned, wanted.from.began);
         while (!journal.entries.empty() && journal.entries.back().position > journal.scanned)
             journal.entries.pop_back();
-    } else {
-        journal = co_await log.read_journal(std::move(request), read_deadline(limits));
     }
     if (ranges.empty()) journal.scanned = journal.head;
 
@@ -100,7 +101,7 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
 }
 
 boost::asio::awaitable<journal_slice>
-read_slice(store::engine& log, hub_limits limits, slice_request wanted) {
+read_slice(store::log_reader& log, hub_limits limits, slice_request wanted) {
     limits.page_events_max = events_per_page(limits, wanted);
     journal_slice slice;
     auto entries = co_await read_entries(log, limits, wanted, slice);

@@ -4,8 +4,8 @@
 #include "hub/hub_limits.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/view.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/common/read_verdict.hpp"
-#include "store/engine.hpp"
 #include "store/errors.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -52,7 +52,7 @@ struct journal_slice {
     std::vector<piece> pieces;
     // A deletion or restore during the read has removed some of its events.
     bool is_outdated = false;
-    // Events that read_entries() has received for read_pieces(); see store::journal_tail.
+    // Events that read_entries() has received for read_pieces(); see store::journal_page.
     std::map<std::int64_t, store::event_page> prefetched;
     std::size_t reads = 0;     // The number of the pieces' pages.
     bool is_continued = false; // It is a part of a longer slice, and not the last one.
@@ -94,12 +94,15 @@ judge_position(const journal_position& position, const std::string& epoch, std::
 /// About one page of `limits`; no pieces where the position cannot be served. `log` outlives
 /// the call. Throws store::error.
 boost::asio::awaitable<journal_slice>
-read_slice(store::engine& log, hub_limits limits, slice_request wanted);
+read_slice(store::log_reader& log, hub_limits limits, slice_request wanted);
 
 /// The first step of read_slice(): returns the wanted entries of one page of the journal, and fills
 /// in all of `slice` except its pieces.
 boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
-    store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
+    store::log_reader& log,
+    const hub_limits& limits,
+    const slice_request& wanted,
+    journal_slice& slice
 );
 
 /// Limits the total time of a search that consists of many reads.

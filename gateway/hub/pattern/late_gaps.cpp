@@ -6,7 +6,7 @@
 namespace streamld {
 
 boost::asio::awaitable<std::vector<read_signal>>
-read_late_gaps(store::engine& log, const hub_limits& limits, slice_request wanted) {
+read_late_gaps(store::log_reader& log, const hub_limits& limits, slice_request wanted) {
     std::vector<read_signal> gaps;
     // The end follows the head, because another trim can move a gap's entry again.
     for (journal_slice slice{.head = store::offset_max}; slice.scanned.entry < slice.head;) {
@@ -43,8 +43,9 @@ boost::asio::awaitable<void> await_loss_signals(hub& owner, std::string prefix) 
     request.entries_max = 0;
     request.unplaced_loss_max = store::offset_max;
     for (;;) {
-        const auto journal =
-            co_await owner.queue.run(owner.queue.deadline(), &store::engine::read_journal, request);
+        const auto journal = co_await owner.queue.run(
+            owner.queue.deadline(), &store::log_reader::read_journal, request
+        );
         if (journal.unplaced_loss == 0) co_return;
         // Later entries are ignored, so that continuous trimming cannot starve the read.
         request.unplaced_loss_max = journal.unplaced_loss;

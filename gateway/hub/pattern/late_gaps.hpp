@@ -10,7 +10,7 @@ namespace streamld {
 
 /// Returns the gaps between `wanted.from` and the journal's head. Throws store::error.
 boost::asio::awaitable<std::vector<read_signal>>
-read_late_gaps(store::engine& log, const hub_limits& limits, slice_request wanted);
+read_late_gaps(store::log_reader& log, const hub_limits& limits, slice_request wanted);
 
 /// For a read replica. Waits until the deletions and trims that the standby has replayed under
 /// `prefix` have their entries. Until then, a range would omit their events without a gap signal.

@@ -15,7 +15,7 @@ std::string_view common_prefix(std::string_view first, std::string_view last) {
 }
 
 boost::asio::awaitable<store::verdict> rewind_heads(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     journal_position at,
     std::span<store::stream_info> streams,

@@ -18,7 +18,7 @@ namespace streamld {
 /// trimmed, a head stays higher, but precedes the entry that reports the trim. Returns whether the
 /// journal still has the position. Throws store::error.
 boost::asio::awaitable<store::verdict> rewind_heads(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     journal_position at,
     std::span<store::stream_info> streams,

@@ -21,7 +21,7 @@ struct last_events {
 
 /// Finds the last `count` matching events up to the entry `wanted.through`.
 boost::asio::awaitable<last_events> find_last(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
@@ -53,7 +53,7 @@ boost::asio::awaitable<last_events> find_last(
 }
 
 struct moment_search {
-    store::engine& log;
+    store::log_reader& log;
     const hub_limits& limits;
     const loss_lookup& losses;
     slice_request wanted; // `from` moves back.
@@ -111,7 +111,7 @@ struct moment_search {
 
 // The journal can only be read forward, so the search steps back in ranges that fit one page.
 boost::asio::awaitable<located_start> locate_last(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
@@ -154,7 +154,7 @@ boost::asio::awaitable<located_start> locate_last(
 }
 
 boost::asio::awaitable<located_start>
-locate_since(store::engine& log, const hub& owner, slice_request wanted, std::int64_t moment) {
+locate_since(store::log_reader& log, const hub& owner, slice_request wanted, std::int64_t moment) {
     const hub_limits& limits = owner.limits();
     moment_search search{log, limits, owner.losses, wanted, moment};
     const journal_place& start = search.wanted.from.place;

@@ -19,7 +19,7 @@ struct located_start {
 /// Returns the place before the last `search.count` events that match `view`. A filter may match
 /// nothing, so the search stops after about 100,000 events or entries.
 boost::asio::awaitable<located_start> locate_last(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
@@ -29,6 +29,6 @@ boost::asio::awaitable<located_start> locate_last(
 /// Returns the last place that precedes all events since `moment`. Older events can still follow
 /// it, because a mirror, an import or a long transaction does not commit in the order of time.
 boost::asio::awaitable<located_start>
-locate_since(store::engine& log, const hub& owner, slice_request wanted, std::int64_t moment);
+locate_since(store::log_reader& log, const hub& owner, slice_request wanted, std::int64_t moment);
 
 } // namespace streamld

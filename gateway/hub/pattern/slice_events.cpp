@@ -146,7 +146,7 @@ std::vector<store::event_page> take_prefetched(journal_slice& slice, const entry
 } // namespace
 
 boost::asio::awaitable<void> read_pieces(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     entry_list entries,
     std::string key,
@@ -169,7 +169,7 @@ boost::asio::awaitable<void> read_pieces(
 }
 
 boost::asio::awaitable<void> read_selected_pieces(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     entry_list entries,
     std::vector<store::read_request> reads,

@@ -8,7 +8,7 @@ namespace streamld {
 
 /// Reads about one page of `limits`, with one read for each stream. `key` can be empty.
 boost::asio::awaitable<void> read_pieces(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     std::vector<store::journal_entry> entries,
     std::string key,
@@ -17,7 +17,7 @@ boost::asio::awaitable<void> read_pieces(
 
 /// `reads` has one request for each entry that names events.
 boost::asio::awaitable<void> read_selected_pieces(
-    store::engine& log,
+    store::log_reader& log,
     const hub_limits& limits,
     std::vector<store::journal_entry> entries,
     std::vector<store::read_request> reads,

@@ -16,7 +16,10 @@ namespace {
 
 /// Returns the partly read stream if there is one, or else some of the streams that follow it.
 boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
-    store::engine& log, const hub_limits& limits, const slice_request& wanted, search_timer timer
+    store::log_reader& log,
+    const hub_limits& limits,
+    const slice_request& wanted,
+    search_timer timer
 ) {
     std::string after = wanted.from.place.table_stream.value_or("");
     std::vector<store::stream_info> streams;

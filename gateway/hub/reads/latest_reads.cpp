@@ -69,7 +69,7 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::index_of(
 }
 
 boost::asio::awaitable<store::latest_offsets> latest_reads::conflated_offsets(
-    store::engine& engine, store::read_request request, std::string epoch
+    store::log_reader& engine, store::read_request request, std::string epoch
 ) {
     index_ptr found = recall(request, true);
     const auto ends_early = [&] {
@@ -94,7 +94,7 @@ latest_reads::index_ptr latest_reads::recall(
 }
 
 boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
-    store::engine& engine,
+    store::log_reader& engine,
     const store::read_request& request,
     bool is_conflated,
     key_selection selection,

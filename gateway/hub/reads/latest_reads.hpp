@@ -9,7 +9,6 @@
 #include "hub/reads/single_flight.hpp"
 #include "hub/reads/table_index.hpp"
 #include "hub/view.hpp"
-#include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -46,10 +45,10 @@ public:
     ) noexcept
         : queue_(queue), limits_(limits), offsets_max_(offsets_max) {}
 
-    /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
-    /// those that compaction has replaced. With a key, it returns all events of that key, because
-    /// open_stream() starts such a read before the newest one. A conflated read ignores the key,
-    /// and counts the events without a key as one key. It may omit the events of the keys that
+    /// As log_reader::read, of the events that are their key's newest up to `request.through`. It
+    /// omits those that compaction has replaced. With a key, it returns all events of that key,
+    /// because open_stream() starts such a read before the newest one. A conflated read ignores the
+    /// key, and counts the events without a key as one key. It may omit the events of the keys that
     /// are not wanted. Throws store::error.
     boost::asio::awaitable<store::event_page>
     read(store::read_request request, bool is_conflated = false, key_selection wanted = {});
@@ -61,7 +60,7 @@ public:
     /// The first events that a conflated read() would return. The bounds are those of the search,
     /// which can be an earlier one with this epoch. Throws store::error.
     boost::asio::awaitable<store::latest_offsets>
-    conflated_offsets(store::engine& engine, store::read_request request, std::string epoch);
+    conflated_offsets(store::log_reader& engine, store::read_request request, std::string epoch);
 
     using index_ptr = std::shared_ptr<table_index>;
 
@@ -74,7 +73,7 @@ private:
     [[nodiscard]] index_ptr
     recall(const store::read_request& request, bool is_conflated, std::string_view prefix = {});
     boost::asio::awaitable<index_ptr> find(
-        store::engine& engine,
+        store::log_reader& engine,
         const store::read_request& request,
         bool is_conflated,
         key_selection selection = {},

@@ -6,9 +6,9 @@
 // thread.
 
 #include "hub/hub_limits.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/capture/status.hpp"
 #include "store/common/read_verdict.hpp"
-#include "store/engine.hpp"
 
 #include <set>
 
@@ -17,7 +17,7 @@ namespace streamld {
 class loss_lookup {
 public:
     loss_lookup(
-        store::engine& log,
+        store::log_reader& log,
         const hub_limits& limits,
         const std::shared_ptr<const store::capture_list>& captures
     ) noexcept
@@ -32,7 +32,7 @@ public:
     ) const;
 
     /// Whether a start option may also select events up to the horizon. `found` is the result of
-    /// engine::locate() for `start` and `key`.
+    /// log_reader::locate() for `start` and `key`.
     [[nodiscard]] boost::asio::awaitable<bool> reaches_horizon(
         const store::position& found, const store::start_point& start, const std::string& key
     ) const;
@@ -49,7 +49,7 @@ private:
         store::offset_t count
     ) const;
 
-    store::engine& engine_;
+    store::log_reader& engine_;
     const hub_limits& limits_;
     const std::shared_ptr<const store::capture_list>& captures_;
 };

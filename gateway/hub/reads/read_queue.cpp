@@ -3,7 +3,6 @@
 #include "base/job_log.hpp"
 #include "base/nothrow.hpp"
 #include "store/backend/store_health.hpp"
-#include "store/backend/read_priority.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -39,9 +38,11 @@ struct read_queue::slot_waiter {
     slot granted = {};
 };
 
-read_queue::read_queue(store::engine& log, turn& owner, probes& counters, const hub_limits& limits)
-    : engine_(log), live_engine_(store::with_priority(log, store::read_priority::live)),
-      turn_(owner), probes_(counters), limits_(limits), jobs_(owner, log::failed_jobs_of("hub")) {}
+read_queue::read_queue(
+    store::log_reader& log, turn& owner, probes& counters, const hub_limits& limits
+)
+    : engine_(log), live_engine_(log.with_priority(store::read_priority::live)), turn_(owner),
+      probes_(counters), limits_(limits), jobs_(owner, log::failed_jobs_of("hub")) {}
 
 boost::asio::awaitable<store::event_page>
 read_queue::read(store::read_request request, read_lane lane) {
@@ -70,7 +71,7 @@ read_queue::read_page(store::read_request request, read_lane lane, store::deadli
     co_return co_await engine_of(lane).read(std::move(request), until);
 }
 
-store::engine& read_queue::engine_of(read_lane lane) const noexcept {
+store::log_reader& read_queue::engine_of(read_lane lane) const noexcept {
     return lane == read_lane::live ? live_engine_ : engine_;
 }
 
@@ -160,8 +161,8 @@ boost::asio::awaitable<read_queue::slot> read_queue::wait_for_slot(store::deadli
     slot_waiters_.erase(place);
     if (const auto cancelled = std::get<0>(outcome)) throw boost::system::system_error(cancelled);
     const store::error failure(store::errc::busy, "too many reads are waiting for the store");
-    if (store::store_health* const health = store::health_of(engine_))
-        health->incidents().note_failure({store::work_kind::read}, failure);
+    if (limits_.incidents != nullptr)
+        limits_.incidents->note_failure({store::work_kind::read}, failure);
     throw store::error(failure);
 }
 

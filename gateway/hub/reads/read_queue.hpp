@@ -6,7 +6,7 @@
 #include "base/nursery.hpp"
 #include "hub/hub_limits.hpp"
 #include "metrics/probes.hpp"
-#include "store/engine.hpp"
+#include "store/backend/log_reader.hpp"
 
 #include <array>
 #include <deque>
@@ -21,16 +21,16 @@ class read_queue {
     struct releaser {
         read_queue* queue;
 
-        void operator()(store::engine* /*engine*/) const noexcept { queue->release_slot(); }
+        void operator()(store::log_reader* /*engine*/) const noexcept { queue->release_slot(); }
     };
 
 public:
     /// Access to the engine for one read at a time.
-    struct slot : std::unique_ptr<store::engine, releaser> {
+    struct slot : std::unique_ptr<store::log_reader, releaser> {
         store::deadline_t deadline{};
     };
 
-    read_queue(store::engine& log, turn& owner, probes& counters, const hub_limits& limits);
+    read_queue(store::log_reader& log, turn& owner, probes& counters, const hub_limits& limits);
 
     /// Callers get their slots in the order of arrival. Throws errc::busy when too little time is
     /// left for a read that must end at `until`.
@@ -41,13 +41,19 @@ public:
     /// The limits for a search of several steps, less the time that it has waited for its slot.
     [[nodiscard]] hub_limits limits_for(const slot& taken) const;
 
-    /// Invokes `operation` with the engine, the arguments and `until`, while it holds a slot.
-    template <class Operation, class... Arguments>
-    std::invoke_result_t<Operation, store::engine&, Arguments..., store::deadline_t>
-    run(store::deadline_t until, Operation operation, Arguments... arguments) {
-        const slot engine = co_await take_slot(until);
-        auto result = std::invoke(operation, *engine, std::move(arguments)..., until);
+    /// Invokes `operation` with `role`, the arguments and `until`, while it holds a slot.
+    template <class Role, class Operation, class... Arguments>
+    std::invoke_result_t<Operation, Role&, Arguments..., store::deadline_t>
+    run_on(Role& role, store::deadline_t until, Operation operation, Arguments... arguments) {
+        const slot held = co_await take_slot(until);
+        auto result = std::invoke(operation, role, std::move(arguments)..., until);
         co_return co_await std::move(result);
+    }
+
+    /// The same with the queue's own reader.
+    template <class Operation, class... Arguments>
+    auto run(store::deadline_t until, Operation operation, Arguments... arguments) {
+        return run_on(engine_, until, operation, std::move(arguments)...);
     }
 
     boost::asio::awaitable<store::event_page> read(store::read_request request, read_lane lane);
@@ -95,13 +101,13 @@ private:
     read_page(store::read_request request, read_lane lane, store::deadline_t until);
     boost::asio::awaitable<slot> wait_for_slot(store::deadline_t until);
     void fail_late(lane_state& lane, const std::exception_ptr& fault);
-    [[nodiscard]] store::engine& engine_of(read_lane lane) const noexcept;
+    [[nodiscard]] store::log_reader& engine_of(read_lane lane) const noexcept;
     [[nodiscard]] store::deadline_t latest_start(store::deadline_t until) const noexcept;
     [[nodiscard]] slot occupy_slot() noexcept;
     void release_slot() noexcept;
 
-    store::engine& engine_;
-    store::engine& live_engine_;
+    store::log_reader& engine_;
+    store::log_reader& live_engine_;
     turn& turn_;
     probes& probes_;
     const hub_limits& limits_;

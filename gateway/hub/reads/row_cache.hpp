@@ -5,7 +5,6 @@
 
 #include "hub/reads/read_queue.hpp"
 #include "hub/reads/single_flight.hpp"
-#include "store/engine.hpp"
 
 #include <list>
 #include <memory>
@@ -21,8 +20,9 @@ class row_cache {
 public:
     explicit row_cache(read_queue& queue) noexcept : queue_(queue) {}
 
-    /// As engine::read(), for a request from table_index::narrow() that has offsets. The rows of
-    /// different key prefixes interleave, so only reads with the same prefix wait for each other.
+    /// As log_reader::read(), for a request from table_index::narrow() that has offsets. The rows
+    /// of different key prefixes interleave, so only reads with the same prefix wait for each
+    /// other.
     boost::asio::awaitable<store::event_page> read(store::read_request request, std::string prefix);
 
     /// Drops the least recently used rows that exceed the new limit.

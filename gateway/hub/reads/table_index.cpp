@@ -17,7 +17,7 @@ using offsets_by_key = std::map<std::string, store::offset_t, std::less<>>;
 
 /// Finds the index's rows for the keys in `changes`. Returns nothing if the epoch has changed.
 boost::asio::awaitable<std::optional<offsets_by_key>> find_changed_rows(
-    store::engine& log,
+    store::log_reader& log,
     const read_queue& queue,
     const table_index& index,
     const store::event_page& changes
@@ -92,7 +92,7 @@ store::read_request table_index::narrow(store::read_request request) const {
 }
 
 boost::asio::awaitable<table_index>
-build_index(store::engine& log, const read_queue& queue, store::latest_request request) {
+build_index(store::log_reader& log, const read_queue& queue, store::latest_request request) {
     request.step_keys_max = search_step_keys;
     table_index index;
     for (store::latest_request step = request;;) {
@@ -125,7 +125,7 @@ build_index(store::engine& log, const read_queue& queue, store::latest_request r
 /// A trim can hide an event from these reads. It then also hides all older events of that key, so
 /// no later read returns a row whose replacement the index has missed.
 boost::asio::awaitable<bool>
-extend_index(store::engine& log, const read_queue& queue, table_index& index) {
+extend_index(store::log_reader& log, const read_queue& queue, table_index& index) {
     const store::read_request next{
         .stream = index.stream, .after = index.through, .includes_kept = true};
     const store::event_page changes = co_await log.read(next, queue.deadline());

@@ -5,7 +5,6 @@
 
 #include "hub/reads/offset_set.hpp"
 #include "hub/reads/read_queue.hpp"
-#include "store/engine.hpp"
 
 #include <map>
 #include <string>
@@ -47,11 +46,11 @@ struct table_index {
 /// Visits each key once, in steps that each have their own deadline. The caller holds a slot.
 /// Throws store::error.
 boost::asio::awaitable<table_index>
-build_index(store::engine& log, const read_queue& queue, store::latest_request request);
+build_index(store::log_reader& log, const read_queue& queue, store::latest_request request);
 
 /// Adds the next page of the stream's events to the index. Returns false if a new search is needed
 /// instead. The caller holds a slot. Throws store::error.
 boost::asio::awaitable<bool>
-extend_index(store::engine& log, const read_queue& queue, table_index& index);
+extend_index(store::log_reader& log, const read_queue& queue, table_index& index);
 
 } // namespace streamld

@@ -4,7 +4,7 @@
 // encoder for each commit, on the store's thread.
 
 #include "encoding/frame.hpp"
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 
 #include <bitset>
 #include <chrono>

@@ -4,6 +4,7 @@
 
 #include "hub/reads/shared_reads.hpp"
 #include "hub/stream/tail_registry.hpp"
+#include "store/backend/observer.hpp"
 
 #include <set>
 

@@ -1,8 +1,8 @@
 #include "store/postgres/admin/carrier.hpp"
 
+#include "store/backend/silent_observer.hpp"
 #include "store/common/expiry_batch.hpp"
 #include "store/common/refusals.hpp"
-#include "store/backend/silent_observer.hpp"
 #include "store/options.hpp"
 #include "store/postgres/admin/transfer_reader.hpp"
 #include "store/postgres/append/event_columns.hpp"

@@ -1,7 +1,7 @@
 #pragma once
-// The checks of store/backend/store_health.hpp on Postgres. While a check waits for a lock, a second connection
-// finds the session that holds it. This class also asks the server whether overdue commits are
-// still running. The engine owns it. Runs on the engine's loop.
+// The checks of store/backend/store_health.hpp on Postgres. While a check waits for a lock, a
+// second connection finds the session that holds it. This class also asks the server whether
+// overdue commits are still running. The engine owns it. Runs on the engine's loop.
 
 #include "store/backend/store_health.hpp"
 #include "store/postgres/capture/relay.hpp"

@@ -2,6 +2,7 @@
 // Changes a stream's attributes and its own rule together with a publish, as engine::amend()
 // describes. The function runs on the engine's loop, and throws store::error.
 
+#include "store/backend/log_writer.hpp"
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

@@ -2,8 +2,8 @@
 // Makes one group of publishes durable over a connection: one pipeline, one round trip, one commit.
 // Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
 
-#include "store/common/refusals.hpp"
 #include "store/backend/incident_list.hpp"
+#include "store/common/refusals.hpp"
 #include "store/postgres/append/append_queue.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

@@ -3,10 +3,10 @@
 // until its end or its deadline. The steps run on the engine's loop, the caller's coroutine where
 // it is.
 
-#include "store/engine.hpp"
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
+#include "store/tx_handle.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

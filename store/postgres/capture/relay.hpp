@@ -4,8 +4,8 @@
 // commits. All state is in the database, so any number of gateways can do this work at once. The
 // engine owns it. Runs on the engine's loop.
 
-#include "store/capture/status.hpp"
 #include "store/backend/incident_list.hpp"
+#include "store/capture/status.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
@@ -43,7 +43,7 @@ public:
     void start();
     void close() noexcept;
 
-    /// See engine::sync_capture(). It holds no connection while it waits.
+    /// See log_writer::sync_capture(). It holds no connection while it waits.
     boost::asio::awaitable<bool> sync(caller_lane& lane, std::string stream, deadline_t until);
 
     /// The next inspection looks for direct publishes in this stream, or in all captured streams.

@@ -3,8 +3,8 @@
 // writers queue behind a request for a lock on their table, so no transaction waits long for one.
 // Blocking; one thread.
 
-#include "store/capture/database.hpp"
 #include "store/backend/silent_observer.hpp"
+#include "store/capture/database.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 
 #include <functional>

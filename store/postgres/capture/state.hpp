@@ -48,7 +48,7 @@ parse_capture_status(const result& rows, capture_generation generation);
 /// one.
 void report_captures(blocking_connection& db, store_observer& observer);
 
-/// As engine::lacks_captured_rows().
+/// As log_reader::lacks_captured_rows().
 boost::asio::awaitable<bool>
 lacks_captured_rows(connection& db, std::string capture, deadline_t deadline);
 

@@ -4,6 +4,7 @@
 // message that names the database and never contains the password. The server ends a transaction
 // that ask() has begun if a lock takes 30 seconds, or if this process is silent for a minute.
 
+#include "store/backend/observer.hpp"
 #include "store/common/heartbeat.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

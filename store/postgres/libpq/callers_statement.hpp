@@ -2,10 +2,10 @@
 // A statement of the caller's own inside a transaction: which are refused, how values travel, and
 // whose fault it is when one fails. Pure.
 
-#include "store/engine.hpp"
 #include "store/postgres/libpq/fault.hpp"
 #include "store/postgres/libpq/query.hpp"
 #include "store/postgres/libpq/result.hpp"
+#include "store/tx_handle.hpp"
 
 #include <string>
 #include <vector>

@@ -7,7 +7,6 @@
 // connection works through a transaction pooler. It prepares no statements there. If a session
 // loses a prepared statement anyway, the connection repeats the transaction without it.
 
-#include "store/engine.hpp"
 #include "store/postgres/libpq/connector.hpp"
 #include "store/postgres/libpq/dsn.hpp"
 #include "store/postgres/libpq/fault.hpp"

@@ -3,8 +3,8 @@
 // with its share of the time: in this mode libpq has no time limit of its own, so one dead host
 // would hide the others.
 
-#include "store/engine.hpp"
 #include "store/postgres/libpq/dsn.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

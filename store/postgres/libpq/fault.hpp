@@ -1,7 +1,7 @@
 #pragma once
 // A failure of Postgres or of the connection to it. Its cause follows from the SQLSTATE.
 
-#include "store/common/failure_cause.hpp"
+#include "store/backend/failure_cause.hpp"
 
 #include <string>
 

@@ -2,8 +2,8 @@
 // From a host name to the addresses to try, without blocking the loop: Asio asks on a thread of its
 // own, and an answer that comes after the deadline is dropped.
 
-#include "store/engine.hpp"
 #include "store/postgres/libpq/dsn.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

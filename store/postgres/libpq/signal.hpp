@@ -3,7 +3,7 @@
 // of it: look at your condition, then wait, without an await between. A coroutine may be destroyed
 // while it waits, also after the signal.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

@@ -2,7 +2,7 @@
 // Waits until libpq's socket can be read or written. libpq owns the socket; this only watches it,
 // and must be told to let go before libpq closes it. One loop, one thread, one waiting coroutine.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>

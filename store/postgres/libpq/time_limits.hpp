@@ -3,8 +3,8 @@
 // the server. No limit ends a commit's wait for a standby. Publishes that are sent together wait
 // for a lock as long as the newest of them may.
 
-#include "store/engine.hpp"
 #include "store/postgres/libpq/query.hpp"
+#include "store/requests.hpp"
 
 #include <chrono>
 

@@ -2,6 +2,7 @@
 // Reads the events of streams, as engine.hpp describes. The bounds and the events of a page are as
 // if they came from one snapshot. The functions run on the engine's loop, and throw store::error.
 
+#include "store/backend/log_writer.hpp"
 #include "store/postgres/watch/restore_detector.hpp"
 
 namespace streamld::store::postgres {

@@ -1,4 +1,4 @@
--- Implements latest_request (store/engine.hpp). `s` is the stream, and `r` is the request within its bounds.
+-- Implements latest_request (store/backend/log_reader.hpp). `s` is the stream, and `r` is the request within its bounds.
 -- newest_per_key() cannot work in steps, so it is called only if it will use a checkpoint. `walk` visits at most r.keys_max
 -- keys. It reads event_key backward, so that one lookup usually finds both the next key and its newest event.
 -- A checkpoint has all keys, so it serves a prefix only if that may have a quarter of them.

@@ -148,7 +148,7 @@ awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;
 }
 
-query journal_reader::page_query(const journal_request& request, bool with_deletions) const {
+query journal_reader::page_query(const journal_request& request) const {
     const bool is_current = restores_.has_current_functions();
     const auto parts = std::string(is_current ? ":has_current_functions " : "") +
                        (is_long(request) ? ":is_long" : "");
@@ -163,16 +163,15 @@ query journal_reader::page_query(const journal_request& request, bool with_delet
         select.bind(
             valid_names(request.wanted_streams),
             valid_names(request.wanted_prefixes),
-            with_deletions
+            request.wants_deletions
         );
     if (is_long(request)) select.bind(std::min(request.entries_max, scanned_rows_max));
     select.allow_prepare();
     return select;
 }
 
-awaitable<journal_page> journal_reader::read(
-    caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline
-) {
+awaitable<journal_page>
+journal_reader::read(caller_lane& lane, journal_request request, deadline_t deadline) {
     if (standby_ != nullptr) standby_->require_advancing_journal();
     // A step that is under way may have begun before the commit that the caller knows of.
     const std::uint64_t needed = steps_begun_ + 1;
@@ -186,7 +185,7 @@ awaitable<journal_page> journal_reader::read(
         }
     }
     auto work = [&](connection& db) {
-        query select = page_query(request, with_deletions);
+        query select = page_query(request);
         return standby_ != nullptr ? read_with_unplaced(db, request, std::move(select), deadline)
                                    : read_placed(db, std::move(select), is_long(request), deadline);
     };
@@ -196,7 +195,7 @@ awaitable<journal_page> journal_reader::read(
     co_return page;
 }
 
-awaitable<journal_tail>
+awaitable<journal_page>
 journal_reader::follow(caller_lane& lane, journal_request request, deadline_t deadline) {
     result rows;
     const bool can_follow = standby_ == nullptr && restores_.has_current_functions();
@@ -214,13 +213,9 @@ journal_reader::follow(caller_lane& lane, journal_request request, deadline_t de
             workload::journal, work, deadline, caller_lane::read_tries
         );
     }
-    journal_tail tail;
-    if (rows.rows() == 0) {
-        tail.page = co_await read(lane, std::move(request), true, deadline);
-    } else {
-        tail = journal_tail_in(rows, request.after);
-        restores_.observe_journal(tail.page.head);
-    }
+    if (rows.rows() == 0) co_return co_await read(lane, std::move(request), deadline);
+    journal_page tail = journal_tail_in(rows, request.after);
+    restores_.observe_journal(tail.head);
     co_return tail;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// The journal (store/backend/journal.hpp): publishers only queue their entries, so a reader first has
-// positions given to those that have committed. See sql/tables.sql. The engine's loop.
+// The journal (store/backend/journal.hpp): publishers only queue their entries, so a reader first
+// has positions given to those that have committed. See sql/tables.sql. The engine's loop.
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/watch/restore_detector.hpp"
@@ -28,14 +28,14 @@ public:
         : restores_(restores), standby_(standby), step_ended_(loop.executor()) {}
 
     boost::asio::awaitable<journal_page>
-    read(caller_lane& lane, journal_request request, bool with_deletions, deadline_t deadline);
+    read(caller_lane& lane, journal_request request, deadline_t deadline);
 
     /// As read(), in one call if the reader is near the journal's end.
-    boost::asio::awaitable<journal_tail>
+    boost::asio::awaitable<journal_page>
     follow(caller_lane& lane, journal_request request, deadline_t deadline);
 
 private:
-    [[nodiscard]] query page_query(const journal_request& request, bool with_deletions) const;
+    [[nodiscard]] query page_query(const journal_request& request) const;
     boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
 
     restore_detector& restores_;

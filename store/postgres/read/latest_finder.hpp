@@ -1,7 +1,8 @@
 #pragma once
-// Finds the newest event of each key of a stream, as engine::find_latest() describes. The function
-// runs on the engine's loop, and throws store::error.
+// Finds the newest event of each key of a stream, as log_reader::find_latest() describes. The
+// function runs on the engine's loop, and throws store::error.
 
+#include "store/backend/log_reader.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 namespace streamld::store::postgres {

@@ -139,11 +139,11 @@ journal_page journal_row::to_empty_page() const {
         .origins = std::string(journal_origins)};
 }
 
-journal_tail journal_tail_in(const result& rows, std::int64_t after) {
+journal_page journal_tail_in(const result& rows, std::int64_t after) {
     journal_row last;
     rows.read(last, rows.rows() - 1, after_event_column);
-    journal_tail tail{last.to_empty_page()};
-    tail.page.scanned = std::max(tail.page.head, after);
+    journal_page tail = last.to_empty_page();
+    tail.scanned = std::max(tail.head, after);
     for (int first = 0, end = 0; first < rows.rows(); first = end) {
         journal_row entry;
         rows.read(entry, first, after_event_column);
@@ -155,7 +155,7 @@ journal_tail journal_tail_in(const result& rows, std::int64_t after) {
             event_page& page = tail.events[entry.position] = page_in(rows, first, first, end);
             page.scanned = entry.through;
         }
-        tail.page.entries.push_back(entry.to_entry());
+        tail.entries.push_back(entry.to_entry());
     }
     return tail;
 }

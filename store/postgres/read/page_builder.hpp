@@ -2,7 +2,7 @@
 // Copies rows of events into pages. It reads the columns by number, straight into the page's
 // memory, because a page can have 65,536 events. Any thread.
 
-#include "store/engine.hpp"
+#include "store/backend/journal.hpp"
 #include "store/postgres/libpq/result.hpp"
 
 namespace streamld::store::postgres {
@@ -14,7 +14,7 @@ namespace streamld::store::postgres {
 void add_ranges(std::vector<event_page>& pages, const result& rows);
 
 /// Converts the result of streamld.follow_journal(), which must have a row.
-[[nodiscard]] journal_tail journal_tail_in(const result& rows, std::int64_t after);
+[[nodiscard]] journal_page journal_tail_in(const result& rows, std::int64_t after);
 
 /// The first columns of read_journal.sql. streamld.follow_journal() has the same columns after
 /// those of an event.

@@ -1,6 +1,6 @@
 #pragma once
-// Finds where a read starts, as engine::locate() and engine::find_moments() describe. The functions
-// run on the engine's loop, and throw store::error.
+// Finds where a read starts, as log_reader::locate() and engine::find_moments() describe. The
+// functions run on the engine's loop, and throw store::error.
 
 #include "store/postgres/libpq/connection.hpp"
 

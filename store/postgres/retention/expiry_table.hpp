@@ -2,6 +2,7 @@
 // Expiring keys and abandoned streams; see store/common/expiry_batch.hpp. The functions implement
 // those of engine.hpp on the engine's loop, and throw store::error.
 
+#include "store/backend/retention_store.hpp"
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/libpq/connection.hpp"
 

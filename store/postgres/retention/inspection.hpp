@@ -1,9 +1,10 @@
 #pragma once
-// The reads of store/backend/retention_store.hpp, with one query for each batch. The functions run on the
-// engine's loop, and throw store::error.
+// The reads of store/backend/retention_store.hpp, with one query for each batch. The functions run
+// on the engine's loop, and throw store::error.
 
-#include "store/postgres/libpq/connection.hpp"
+#include "store/backend/log_reader.hpp"
 #include "store/backend/retention_store.hpp"
+#include "store/postgres/libpq/connection.hpp"
 
 namespace streamld::store::postgres {
 

@@ -1,11 +1,11 @@
 #pragma once
-// The writes of store/backend/retention_store.hpp, and single trims. Each takes one round trip, so the
-// server holds no lock while it waits for a reply. The functions run on the engine's loop, and
+// The writes of store/backend/retention_store.hpp, and single trims. Each takes one round trip, so
+// the server holds no lock while it waits for a reply. The functions run on the engine's loop, and
 // throw store::error.
 
+#include "store/backend/retention_store.hpp"
 #include "store/postgres/commit_hooks.hpp"
 #include "store/postgres/libpq/connection.hpp"
-#include "store/backend/retention_store.hpp"
 
 namespace streamld::store::postgres {
 

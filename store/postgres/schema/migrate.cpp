@@ -1,9 +1,13 @@
 #include "store/postgres/schema/migrate.hpp"
 
+#include "store/backend/backend.hpp"
 #include "store/backend/silent_observer.hpp"
 #include "store/postgres/schema/schema.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
+#include "store/schema_rule.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
 
 #include <charconv>
 #include <filesystem>
@@ -52,12 +56,6 @@ SELECT (2 * (16777216 + 2 * pg_total_relation_size('streamld.stream_head')
         FROM streamld.event TABLESAMPLE SYSTEM (sample.percent)
         WHERE content_type LIKE 'application/vnd.streamld.attributed%')))::bigint
 FROM (SELECT least(100, 8e8 / (pg_relation_size('streamld.event') + 1))) AS sample (percent))";
-
-std::string replace_every(std::string text, const std::string& from, const std::string& to) {
-    for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-        text.replace(at, from.size(), to);
-    return text;
-}
 
 /// Behind a pooler, this differs from the process ID that the client was given when it connected.
 std::int64_t read_backend_pid(blocking_connection& db) {
@@ -196,15 +194,15 @@ void update_if_permitted(blocking_connection& db, store_observer& observer) {
 
 std::string update_sql() {
     const std::string revision = std::to_string(current_revision());
-    return replace_every(sql_file("update.sql"), "@REVISION@", revision);
+    return boost::replace_all_copy(sql_file("update.sql"), "@REVISION@", revision);
 }
 
 std::string migration_sql() {
     std::string schema = sql_file("schema.sql");
     for (const std::string create : {"\nCREATE TABLE ", "\nCREATE INDEX ", "\nCREATE SEQUENCE "})
-        schema = replace_every(schema, create, create + "IF NOT EXISTS ");
-    schema = replace_every(schema, "\nCREATE VIEW ", "\nCREATE OR REPLACE VIEW ");
-    return replace_every(sql_file("migrations/from_format_1.sql"), "@SCHEMA@", schema);
+        schema = boost::replace_all_copy(schema, create, create + "IF NOT EXISTS ");
+    schema = boost::replace_all_copy(schema, "\nCREATE VIEW ", "\nCREATE OR REPLACE VIEW ");
+    return boost::replace_all_copy(sql_file("migrations/from_format_1.sql"), "@SCHEMA@", schema);
 }
 
 } // namespace streamld::store::postgres

@@ -2,7 +2,7 @@
 // Migrates a store from format 1 in one transaction, and decides whether a starting gateway may do
 // so. Blocking. Throws store::error with a detail for the operator.
 
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 #include "store/options.hpp"
 #include "store/transfer/schema_state.hpp"
 

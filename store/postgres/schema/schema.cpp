@@ -1,8 +1,8 @@
 #include "store/postgres/schema/schema.hpp"
 
-#include "store/common/secret.hpp"
-#include "store/backend/silent_observer.hpp"
 #include "store/backend/incident_list.hpp"
+#include "store/backend/silent_observer.hpp"
+#include "store/common/secret.hpp"
 #include "store/postgres/schema/migrate.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"

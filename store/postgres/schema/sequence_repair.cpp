@@ -1,5 +1,6 @@
 #include "store/postgres/schema/sequence_repair.hpp"
 
+#include "store/backend/incident_list.hpp"
 #include "store/postgres/write_transaction.hpp"
 
 #include <string>

@@ -22,6 +22,7 @@
 // A read-only engine cannot renew epochs. It refuses reads until the missing commits arrive, or
 // until an engine at the primary has renewed the epochs or accepted the new timeline.
 
+#include "store/backend/observer.hpp"
 #include "store/common/restore_cause.hpp"
 #include "store/options.hpp"
 #include "store/postgres/libpq/connection.hpp"

@@ -3,7 +3,7 @@
 // it falls behind. It needs no connection to the primary. The engine owns it, and the poller
 // calls it on the engine's loop; figures() can be called from any thread.
 
-#include "store/engine.hpp"
+#include "store/backend/store_health.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -35,7 +35,7 @@ public:
         return events_in_ranges(*db_, std::move(ranges));
     }
 
-    journal_page journal() override { return read_journal(*db_, {0, {}, 0}, true); }
+    journal_page journal() override { return read_journal(*db_, {0, {}, 0}); }
 
     std::vector<stream_state> find(std::span<const std::string> streams) override {
         std::vector<stream_state> found;

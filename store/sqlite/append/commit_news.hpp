@@ -2,7 +2,7 @@
 // What one transaction has to tell the observer, in its order. Part of a write_transaction, on its
 // thread.
 
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -108,7 +108,7 @@ append_outcome append_events(write_transaction& tx, const checked_append& publis
     return {.first = head + 1, .last = head + count, .created_at = tx.now()};
 }
 
-engine::created ensure_stream(write_transaction& tx, const std::string& stream) {
+created_stream ensure_stream(write_transaction& tx, const std::string& stream) {
     const bool is_new = tx.streams().find(stream) == nullptr;
     return {(is_new ? tx.streams().create(stream) : tx.flushed(stream)).row.info, is_new};
 }

@@ -1,6 +1,7 @@
 #pragma once
 // The operations that create a stream or add events to it. engine.hpp describes their results.
 
+#include "store/backend/log_writer.hpp"
 #include "store/sqlite/append/write_transaction.hpp"
 
 namespace streamld::store::sqlite {
@@ -8,7 +9,7 @@ namespace streamld::store::sqlite {
 /// `publish` must live until the transaction ends.
 append_outcome append_events(write_transaction& tx, const checked_append& publish);
 
-engine::created ensure_stream(write_transaction& tx, const std::string& stream);
+created_stream ensure_stream(write_transaction& tx, const std::string& stream);
 
 /// `publish` replaces request.append.
 stream_info

@@ -1,8 +1,8 @@
 #pragma once
 // The caller's side of a transaction: a tx_handle over a session.
 
-#include "store/engine.hpp"
 #include "store/sqlite/append/write_queue.hpp"
+#include "store/tx_handle.hpp"
 
 #include <functional>
 

@@ -2,8 +2,8 @@
 // Runs a statement that the store did not write: one at a time, inside the open transaction, whose
 // ends stay ours.
 
-#include "store/engine.hpp"
 #include "store/sqlite/file/connection.hpp"
+#include "store/tx_handle.hpp"
 
 #include <string>
 #include <vector>

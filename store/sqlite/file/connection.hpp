@@ -3,7 +3,7 @@
 // connection belongs to one thread at a time. Nothing here opens, maps or locks a file but SQLite
 // itself.
 
-#include "store/common/failure_cause.hpp"
+#include "store/backend/failure_cause.hpp"
 #include "store/common/row_mapping.hpp"
 
 #include <chrono>

@@ -16,7 +16,7 @@ struct database_settings {
     std::chrono::milliseconds busy_timeout{10'000};
     std::int64_t wal_bytes_kept = 16 << 20; // The -wal shrinks to this when it starts over.
     std::string schema_note;                // For the log; empty: the schema is complete.
-    std::string secret;                     // See engine::secret().
+    std::string secret;                     // See backend::secret().
     bool may_migrate = true;
 };
 

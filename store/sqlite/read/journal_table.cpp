@@ -117,14 +117,10 @@ struct range_cursor {
 
 /// Extends the page by scanning up to `rows` rows. Returns true if it is full or at the head.
 bool scan_journal(
-    stream_memo& memo,
-    const journal_request& request,
-    bool with_deletions,
-    std::int64_t rows,
-    journal_page& page
+    stream_memo& memo, const journal_request& request, std::int64_t rows, journal_page& page
 ) {
     connection& db = memo.db;
-    range_cursor ranges{db, page.scanned, page.head, rows, with_deletions};
+    range_cursor ranges{db, page.scanned, page.head, rows, request.wants_deletions};
     const bool is_long = request.entries_max >= stream_memo::entries_min;
     const char* const sql = is_long ? stream_memo::rows : journal_rows;
     if (is_long)
@@ -132,7 +128,7 @@ bool scan_journal(
         );
     while (const auto range = ranges.next()) {
         const auto row =
-            db.query(sql, range->after, range->through, request.prefix, with_deletions);
+            db.query(sql, range->after, range->through, request.prefix, request.wants_deletions);
         while (row->step()) {
             if (!is_long && !is_live_row(*row)) continue;
             auto entry = is_long ? memo.live_entry(*row) : entry_of_row(*row);
@@ -214,14 +210,12 @@ struct linked_search {
 };
 
 /// Returns false if the request names no streams, or if a scan is cheaper.
-bool read_wanted_streams(
-    connection& db, const journal_request& request, bool with_deletions, journal_page& page
-) {
+bool read_wanted_streams(connection& db, const journal_request& request, journal_page& page) {
     if (request.wanted_streams.empty() && request.wanted_prefixes.empty()) return false;
     const std::int64_t lookups =
         std::min(page.head - request.after, scanned_rows_max / scanned_rows_per_lookup);
     linked_search search{
-        db, request.after, page.head, request.entries_max, lookups, with_deletions};
+        db, request.after, page.head, request.entries_max, lookups, request.wants_deletions};
     for (const std::string& stream : request.wanted_streams)
         if (!search.run(stream, false)) return false;
     for (const std::string& prefix : request.wanted_prefixes)
@@ -260,16 +254,16 @@ std::int64_t journal_head(connection& db) {
     return db.integer("SELECT max(position) FROM streamld_journal").value_or(0);
 }
 
-journal_page read_journal(connection& db, const journal_request& request, bool with_deletions) {
+journal_page read_journal(connection& db, const journal_request& request) {
     journal_page page;
     page.epoch = find_meta(db, "journal_epoch");
     page.origins = find_meta(db, "journal_origins");
     page.head = journal_head(db);
     page.scanned = request.after;
     if (request.entries_max == 0 || request.after >= page.head) return page;
-    if (read_wanted_streams(db, request, with_deletions, page)) return page;
+    if (read_wanted_streams(db, request, page)) return page;
     stream_memo memo{db};
-    if (scan_journal(memo, request, with_deletions, sampled_rows, page)) return page;
+    if (scan_journal(memo, request, sampled_rows, page)) return page;
 
     const std::size_t missing = request.entries_max - page.entries.size();
     const auto wanted = static_cast<std::int64_t>(std::min<std::size_t>(missing, scanned_rows_max));
@@ -280,11 +274,16 @@ journal_page read_journal(connection& db, const journal_request& request, bool w
             ? 0
             : std::min({rows_to_fill, page.head - page.scanned, scanned_rows_max});
     linked_search search{
-        db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup, with_deletions};
+        db,
+        page.scanned,
+        page.head,
+        missing,
+        rows / scanned_rows_per_lookup,
+        request.wants_deletions};
     if (rows_to_fill > 2 * wanted && search.run(request.prefix))
         search.complete(page);
     else
-        scan_journal(memo, request, with_deletions, std::max(rows, scanned_rows_min), page);
+        scan_journal(memo, request, std::max(rows, scanned_rows_min), page);
     return page;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
-// The journal of store/backend/journal.hpp. The rows of trimmed events and deleted streams are dead: reads
-// omit them, and the sweeper cycles through the table to delete them. The functions run in the
-// caller's transaction, on the connection's thread.
+// The journal of store/backend/journal.hpp. The rows of trimmed events and deleted streams are
+// dead: reads omit them, and the sweeper cycles through the table to delete them. The functions run
+// in the caller's transaction, on the connection's thread.
 
 #include "store/backend/journal.hpp"
 #include "store/sqlite/file/connection.hpp"
@@ -10,8 +10,7 @@ namespace streamld::store::sqlite {
 
 [[nodiscard]] std::int64_t journal_head(connection& db);
 
-[[nodiscard]] journal_page
-read_journal(connection& db, const journal_request& request, bool with_deletions);
+[[nodiscard]] journal_page read_journal(connection& db, const journal_request& request);
 
 /// An entry at position 0 gets the next position. This changes the stream's last_position.
 void add_journal_entry(connection& db, const journal_entry& entry);

@@ -6,11 +6,11 @@
 
 namespace streamld::store::sqlite {
 
-/// As engine::find_latest().
+/// As log_reader::find_latest().
 [[nodiscard]] latest_offsets
 find_latest(connection& db, const stream_row& stream, const latest_request& request);
 
-/// As engine::read(), for a request with `table_keys_max`.
+/// As log_reader::read(), for a request with `table_keys_max`.
 [[nodiscard]] event_page
 read_small_table(connection& db, const stream_row& stream, read_request request);
 

@@ -2,7 +2,7 @@
 // Copies rows into a page. The bytes go into chunks that never move, so the views stay valid while
 // the page grows.
 
-#include "store/engine.hpp"
+#include "store/requests.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 #include <cstring>

@@ -77,11 +77,6 @@ latest_offsets reader::find_latest(const latest_request& request) {
     return sqlite::find_latest(*db_, find(request.stream), request);
 }
 
-std::vector<std::uint32_t>
-reader::payload_sizes(const std::string& stream, offset_t after, offset_t through) {
-    return sqlite::payload_sizes(*db_, find(stream), after, through);
-}
-
 std::optional<recorded_publish>
 reader::find_publish(const std::string& stream, const std::string& key) {
     constexpr const char* sql = R"(

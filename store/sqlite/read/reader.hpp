@@ -3,6 +3,7 @@
 // caller gets it. One worker thread uses a reader at a time.
 
 #include "store/backend/incident_list.hpp"
+#include "store/backend/log_writer.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/stream_table.hpp"
 
@@ -22,8 +23,6 @@ public:
     std::vector<event_page>
     read_many(const std::vector<read_request>& requests, std::size_t bytes_max);
     latest_offsets find_latest(const latest_request& request);
-    std::vector<std::uint32_t>
-    payload_sizes(const std::string& stream, offset_t after, offset_t through);
     std::optional<recorded_publish> find_publish(const std::string& stream, const std::string& key);
     described_stream
     describe(const std::string& stream, const std::vector<std::string>& attributes);

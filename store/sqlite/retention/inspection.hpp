@@ -1,6 +1,8 @@
 #pragma once
-// The reads of store/backend/retention_store.hpp. They run in the caller's transaction, on its thread.
+// The reads of store/backend/retention_store.hpp. They run in the caller's transaction, on its
+// thread.
 
+#include "store/backend/log_reader.hpp"
 #include "store/backend/retention_store.hpp"
 #include "store/sqlite/file/connection.hpp"
 

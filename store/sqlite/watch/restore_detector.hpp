@@ -3,7 +3,7 @@
 // SQLite presents that as an ordinary commit, so the detector remembers the newest publish and
 // checks that it is still there. Any thread.
 
-#include "store/engine.hpp"
+#include "store/backend/observer.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 #include <mutex>

@@ -7,8 +7,8 @@
 // changed, it selects the streams above the last reported number. watch_step.hpp decides when to
 // check. The writer reports its own commits itself; see writer_state.hpp.
 
-#include "store/capture/status.hpp"
 #include "store/backend/incident_list.hpp"
+#include "store/capture/status.hpp"
 #include "store/sqlite/file/file_signal.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/stream_table.hpp"

@@ -4,9 +4,9 @@
 #include "fuzz/targets.hpp"
 #include "mirror/messages.hpp"
 #include "store/open/maintenance.hpp"
-#include "store/transfer/moving.hpp"
 #include "store/transfer/carrier.hpp"
 #include "store/transfer/export_file.hpp"
+#include "store/transfer/moving.hpp"
 #include "support/temp_dir.hpp"
 
 #include <sstream>

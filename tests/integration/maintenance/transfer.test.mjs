@@ -187,7 +187,7 @@ test("kept events and compaction rules move, also if compaction overtakes an ear
   await setKeys(source, "t", ["a", "b", "c", "a", "d"], 1);
   await compact(source, "t", 5);
   await assertMoves({ a: 1, b: 1, c: 1, d: 1 });
-  assert.match(await exportOf(target.store), /"version":4.*"snapshotTrimmed":true.*"tombstoneAge":3600,.*"keepLatest":true,"keepFromSnapshot":true/s);
+  assert.match(await exportOf(target.store), /"snapshotTrimmed":true.*"tombstoneAge":3600,.*"keepLatest":true,"keepFromSnapshot":true/s);
 
   await setKeys(source, "t", ["a"], 2);
   await deleteKey(source, "t", "b");

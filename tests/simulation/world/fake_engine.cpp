@@ -107,15 +107,10 @@ fake_engine::read_journal(store::journal_request request, deadline_t deadline) {
         page = journal_of(ledger_.now(), request);
     };
     co_await calls_.make(call_kind::read, deadline, work);
-    co_return page;
-}
-
-awaitable<store::journal_page>
-fake_engine::read_journal_without_deletions(store::journal_request request, deadline_t deadline) {
-    store::journal_page page = co_await read_journal(std::move(request), deadline);
-    std::erase_if(page.entries, [](const store::journal_entry& entry) {
-        return entry.kind == store::journal_kind::deletion;
-    });
+    if (!request.wants_deletions)
+        std::erase_if(page.entries, [](const store::journal_entry& entry) {
+            return entry.kind == store::journal_kind::deletion;
+        });
     co_return page;
 }
 

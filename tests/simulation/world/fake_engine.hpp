@@ -5,11 +5,13 @@
 #include "simulation/world/ledger.hpp"
 #include "simulation/world/notices.hpp"
 #include "simulation/world/store_calls.hpp"
-#include "support/gateway/partial_engine.hpp"
+#include "store/backend/log_reader.hpp"
+#include "store/backend/log_writer.hpp"
+#include "support/gateway/partial_reader.hpp"
 
 namespace streamld::simulation {
 
-class fake_engine final : public tests::partial_engine {
+class fake_engine final : public tests::partial_reader, public store::log_appender {
 public:
     fake_engine(trace& seen, ledger& truth, notices& news, store_calls& calls) noexcept
         : trace_(seen), ledger_(truth), notices_(news), calls_(calls) {}
@@ -19,6 +21,12 @@ public:
 
     boost::asio::awaitable<store::append_outcome>
     append(store::append_request request, store::deadline_t deadline) override;
+
+    boost::asio::awaitable<store::stream_info>
+    amend(store::amend_request /*request*/, store::deadline_t /*deadline*/) override {
+        refuse();
+    }
+
     boost::asio::awaitable<store::event_page>
     read(store::read_request request, store::deadline_t deadline) override;
     boost::asio::awaitable<std::optional<store::stream_info>>
@@ -31,9 +39,6 @@ public:
     find_latest(store::latest_request request, store::deadline_t deadline) override;
     boost::asio::awaitable<store::journal_page>
     read_journal(store::journal_request request, store::deadline_t deadline) override;
-    boost::asio::awaitable<store::journal_page> read_journal_without_deletions(
-        store::journal_request request, store::deadline_t deadline
-    ) override;
     boost::asio::awaitable<std::vector<store::stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, store::deadline_t deadline
     ) override;

@@ -46,7 +46,7 @@ shard::shard(shard_links& links, const hub_limits& limits, std::string called)
       feeds(shard_hub, links.journal), publishes(engine, counters, links.waiting, store_timeout),
       sessions(shard_turn, log::failed_jobs_of("simulation")) {}
 
-gateway::gateway(trace& seen, store::engine& log, choices limits) : trace_(seen), links_{log} {
+gateway::gateway(trace& seen, fake_engine& log, choices limits) : trace_(seen), links_{log} {
     links_.waiting.most = waiting_publishes_max;
     const unsigned count = 1 + limits.below(3);
     hub_limits chosen = choose_limits(limits);

@@ -8,6 +8,7 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "simulation/trace.hpp"
+#include "simulation/world/fake_engine.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 
@@ -18,7 +19,7 @@ namespace streamld::simulation {
 
 /// What the shards share.
 struct shard_links {
-    store::engine& engine;
+    fake_engine& engine;
     fanout all_shards;
     journal_follower journal{engine, all_shards};
     waiting_publishes waiting;
@@ -31,7 +32,7 @@ struct shard {
     shard(shard_links& links, const hub_limits& limits, std::string called);
 
     std::string name;
-    store::engine& engine;
+    fake_engine& engine;
     const bool has_streamed_sinks;
     boost::asio::io_context loop{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
@@ -45,7 +46,7 @@ struct shard {
 
 class gateway {
 public:
-    gateway(trace& seen, store::engine& log, choices limits);
+    gateway(trace& seen, fake_engine& log, choices limits);
 
     [[nodiscard]] fanout& all_shards() noexcept { return links_.all_shards; }
 

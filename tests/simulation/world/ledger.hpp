@@ -2,7 +2,7 @@
 // All that was ever durable. The fake engine reads its present; the readers' accounts are compared
 // with its past, too, so nothing that is trimmed, deleted or undone by a restore is forgotten.
 
-#include "store/engine.hpp"
+#include "store/backend/journal.hpp"
 
 #include <deque>
 #include <map>
@@ -51,7 +51,7 @@ struct era {
     std::string epoch; // The journal's.
     std::map<std::string, stream_log> streams;
     std::vector<store::journal_entry> journal; // Positions count from 1.
-    std::set<std::int64_t> kept_entries;       // The others are left out (store/backend/journal.hpp).
+    std::set<std::int64_t> kept_entries; // The others are left out (store/backend/journal.hpp).
 };
 
 /// A time during which a captured stream differs from its table.

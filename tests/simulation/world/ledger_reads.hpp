@@ -1,7 +1,8 @@
 #pragma once
-// What an engine answers to each read, by the rules of store/engine.hpp and store/backend/journal.hpp.
+// What an engine answers to each read, by the rules of store/backend/.
 
 #include "simulation/world/ledger.hpp"
+#include "store/backend/log_reader.hpp"
 
 namespace streamld::simulation {
 

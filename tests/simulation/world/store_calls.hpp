@@ -4,7 +4,9 @@
 // the number of calls; a function that returns false found none.
 
 #include "simulation/trace.hpp"
-#include "store/engine.hpp"
+#include "store/requests.hpp"
+
+#include <boost/asio/awaitable.hpp>
 
 #include <functional>
 #include <optional>

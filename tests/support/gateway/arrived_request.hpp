@@ -7,9 +7,10 @@
 #include "net/http_connection.hpp"
 #include "retention/rule_registry.hpp"
 #include "schemas/schema_registry.hpp"
+#include "store/open/open_store.hpp"
 #include "support/gateway/loopback.hpp"
-#include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"
+#include "support/temp_dir.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -50,7 +51,10 @@ private:
     }
 
     shard_loop shard_;
-    scripted_engine engine_{shard_.shard_turn};
+    temp_dir folder_;
+    const std::unique_ptr<store::backend> opened_ =
+        store::open_engine(folder_.file("events.db"), {}, nullptr);
+    store::backend& engine_ = *opened_;
     fanout group_;
     auth::authenticator who_;
     net::connection_limits connection_limits_;

@@ -4,7 +4,7 @@
 // the contract suite's.
 
 #include "base/wakeup.hpp"
-#include "support/gateway/partial_engine.hpp"
+#include "support/gateway/partial_reader.hpp"
 
 #include <map>
 #include <optional>
@@ -13,7 +13,7 @@
 
 namespace streamld::tests {
 
-class scripted_engine final : public partial_engine {
+class scripted_engine final : public partial_reader {
 public:
     explicit scripted_engine(turn& owner) : turn_(owner) {}
 

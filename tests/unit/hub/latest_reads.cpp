@@ -14,7 +14,8 @@ namespace {
 struct keyed_log {
     streamld::tests::temp_dir folder;
     streamld::tests::shard_loop shard;
-    std::unique_ptr<store::engine> engine = store::open_engine(folder.file("keys.db"), {}, nullptr);
+    std::unique_ptr<store::backend> engine =
+        store::open_engine(folder.file("keys.db"), {}, nullptr);
     store::deadline_t deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
     streamld::hub_limits limits{.page_events_max = 4}; // No table counts as small.
     streamld::read_queue queue{*engine, shard.shard_turn, shard.counters, limits};

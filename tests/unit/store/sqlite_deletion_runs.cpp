@@ -33,9 +33,10 @@ struct journal_with_deletions : sqlite::reference_schema {
 
     std::vector<std::int64_t>
     event_positions(streamld::store::journal_request request, bool with_deletions) {
+        request.wants_deletions = with_deletions;
         std::vector<std::int64_t> positions;
         for (;;) {
-            const auto page = sqlite::read_journal(db, request, with_deletions);
+            const auto page = sqlite::read_journal(db, request);
             for (const auto& entry : page.entries)
                 if (entry.kind != streamld::store::journal_kind::deletion)
                     positions.push_back(entry.position);

@@ -1,6 +1,6 @@
 -- Trimming and deleting streams.
 
--- Returns the bounds that streams would have after a trim (trim_request in store/engine.hpp). `place` is the index into
+-- Returns the bounds that streams would have after a trim (trim_request in store/requests.hpp). `place` is the index into
 -- the arrays. A stream has no row if it is missing, or if its element of p_throughs is NULL.
 CREATE OR REPLACE FUNCTION streamld.plan_trims(
     p_ids bigint[], p_throughs bigint[], p_guards boolean[], p_keep_latest boolean[], p_tombstone_ages bigint[]

@@ -1,5 +1,5 @@
 #include "hub/pattern/pattern_subscription.hpp"
-#include "support/gateway/partial_engine.hpp"
+#include "support/gateway/partial_reader.hpp"
 #include "support/gateway/shard_loop.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -9,7 +9,7 @@ namespace streamld::follower_tests {
 constexpr const char* only_epoch = "00000000000000aa";
 
 /// A store in memory that counts the events that are read. All events have the key "k".
-struct journal_engine final : tests::partial_engine {
+struct journal_engine final : tests::partial_reader {
     std::vector<store::journal_entry> journal;
     std::map<std::string, std::deque<std::string>> payloads;
     std::map<std::string, int> events_read;
@@ -81,7 +81,7 @@ struct test_shard {
     pattern_feeds feeds;
     bool is_blocked = false;
 
-    test_shard(store::engine& engine, fanout& group, journal_follower& follower)
+    test_shard(store::log_reader& engine, fanout& group, journal_follower& follower)
         : parts(
               engine,
               group,

@@ -31,7 +31,7 @@ struct full_queue {
 
     awaitable<void> read_info(char name, store::deadline_t until = store::deadline_t::max()) {
         try {
-            co_await queue.run(until, &store::engine::info, "s");
+            co_await queue.run(until, &store::log_reader::info, "s");
             outcomes += name;
         } catch (const store::error& error) {
             if (error.which() == store::errc::busy) outcomes += "busy ";

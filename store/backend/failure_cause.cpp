@@ -1,4 +1,4 @@
-#include "store/common/failure_cause.hpp"
+#include "store/backend/failure_cause.hpp"
 
 #include <algorithm>
 
