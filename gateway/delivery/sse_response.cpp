@@ -212,8 +212,6 @@ void sse_response::signal(const read_signal& signal) {
         append_id(id, true); // Without the old epoch, a browser would continue in another log.
     std::string json;
     json_object data = begin_signal(json, signal, options_.format.is_jsonld());
-    // Earlier clients read `event` from every message whose name they do not know.
-    if (kind != signal_kind::gap && !options_.format.is_jsonld()) data.raw("event", "{}");
     data.close();
     push_sse_signal(out_, options_, kind, id, json);
 }

@@ -66,9 +66,6 @@ public:
             given_.streams.try_emplace(stream);
             if (!named.contains(stream)) given_.unreadable.insert(stream);
         }
-        if (!asked_.wants_kept)
-            for (auto& [stream, news] : given_.streams)
-                news.info.bounds.kept_after = store::offset_max;
         co_return std::move(given_);
     }
 
@@ -121,7 +118,7 @@ private:
             store::read_request& read = reads.emplace_back();
             read.stream = stream;
             read.after = after;
-            read.includes_kept = asked_.wants_kept;
+            read.includes_kept = true;
             read.events_max = asked_.share_of(events_a_reading / cursors.size());
             read.bytes_max = bytes_max / cursors.size();
         }
@@ -198,7 +195,7 @@ private:
         for (std::size_t pages = 0; pages < digest_pages_max; ++pages) {
             const auto page = co_await read_page(range);
             for (const store::stream_info& info : page)
-                if (is_wanted(info.stream)) digest.add(info, asked_.wants_kept);
+                if (is_wanted(info.stream)) digest.add(info);
             if (page.size() < streams_max) {
                 given_.digest = digest.finish();
                 co_return;

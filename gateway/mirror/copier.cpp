@@ -35,7 +35,6 @@ copier::copier(
       first_copy_(here, patterns), stale_(here, backlog_, survey_, patterns) {
     asked_.patterns = std::move(patterns);
     asked_.known_progress = progress::current;
-    asked_.wants_kept = true;
     if (revocation_stream.empty()) return;
     revocations_.emplace(here, shown, revocation_stream);
     // Each answer then says whether the token may read the stream.
@@ -140,7 +139,7 @@ bool copier::store_streams(const std::vector<std::string>& names, answer& given)
 void copier::note_progress(const answer& given) {
     asked_.position = given.position;
     // After a long outage, a survey finds what is missing faster than the journal does.
-    if (std::exchange(is_resuming_, false) && (given.has_more || given.version < 2)) {
+    if (std::exchange(is_resuming_, false) && given.has_more) {
         asked_.position.clear();
         survey_.request();
     }

@@ -15,12 +15,12 @@ range_digest::range_digest(const name_range& range) {
     sum_.add(range.prefix + '\t' + range.after + '\t' + range.through + '\n');
 }
 
-void range_digest::add(const store::stream_info& info, bool includes_compaction) {
+void range_digest::add(const store::stream_info& info) {
     const store::stream_bounds& bounds = info.bounds;
     std::string line = info.stream + '\t' + bounds.epoch;
     for (const std::int64_t number : {bounds.head, bounds.horizon, info.last_event_at.value_or(-1)})
         line.append("\t").append(std::to_string(number));
-    if (includes_compaction && bounds.floor() < bounds.horizon)
+    if (bounds.floor() < bounds.horizon)
         line +=
             '\t' + std::to_string(bounds.floor()) + '\t' + std::to_string(bounds.purged_through);
     sum_.add(line.append(bounds.is_closed ? "\tclosed\n" : "\n"));

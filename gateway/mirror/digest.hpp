@@ -12,7 +12,7 @@ public:
     explicit range_digest(const name_range& range);
 
     /// Streams must be added in byte order of their names.
-    void add(const store::stream_info& info, bool includes_compaction);
+    void add(const store::stream_info& info);
 
     /// Nothing can be added afterwards.
     [[nodiscard]] std::string finish();

@@ -193,7 +193,7 @@ std::string encode(const question& asked) {
     if (asked.compare) out["compare"] = range_json(*asked.compare);
     if (asked.known_progress) out["progress"] = static_cast<unsigned>(*asked.known_progress);
     if (asked.divisor > 1) out["divisor"] = asked.divisor;
-    if (asked.wants_kept) out["kept"] = true;
+    out["kept"] = true; // An upstream of 0.4.0 would otherwise omit the kept events.
     if (asked.known_stale) out["staleDigest"] = *asked.known_stale;
     out["waitMs"] = asked.wait.count();
     return json::serialize(out);
@@ -214,7 +214,6 @@ std::optional<question> parse_question(std::string_view text) try {
     asked.cursors = member<cursor_map>(from, "cursors");
     asked.wait =
         std::min(wait_max, std::chrono::milliseconds(member<std::uint32_t>(from, "waitMs")));
-    asked.wants_kept = member<bool>(from, "kept");
     asked.list = read_range(from, "list");
     asked.compare = read_range(from, "compare");
     if (from.as_object().contains("progress"))
@@ -237,7 +236,7 @@ std::optional<question> parse_question(std::string_view text) try {
 
 std::string encode(const answer& given) {
     json::object head;
-    head["version"] = given.version;
+    head["version"] = 2; // A mirror of 0.4.0 would otherwise not compare digests.
     head["store"] = given.store_id;
     head["position"] = given.position;
     if (given.has_more) head["hasMore"] = true;
@@ -279,7 +278,6 @@ std::optional<answer> parse_cut_answer(std::string_view text) try {
     const json::value head = json::parse(text.substr(0, end), {}, options);
     payload_bytes payloads{text.substr(end + 1)};
     answer given;
-    given.version = std::max(1, member<int>(head, "version"));
     given.store_id = member<std::string>(head, "store");
     given.has_more = member<bool>(head, "hasMore");
     given.digest = member<std::string>(head, "digest");

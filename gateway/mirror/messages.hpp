@@ -20,10 +20,6 @@ inline constexpr std::string_view answer_type = "application/vnd.streamld.mirror
 inline constexpr std::size_t streams_max = 500; // Of cursors, of a list, and of news.
 inline constexpr std::chrono::milliseconds wait_max{10'000};
 inline constexpr std::size_t divisor_max = 512;
-/// Version 1 has only `position`, `is_position_lost`, `listed_through`, `hops` and `streams` in its
-/// answers, and ignores `compare`, `divisor`, `known_progress` and the end of a range.
-inline constexpr int answer_version = 2;
-
 using cursor_map = std::map<std::string, store::offset_t>;
 /// The mirrors that streams have come through: the id of a process, and a pattern.
 using hop_set = std::set<std::pair<std::string, std::string>>;
@@ -50,7 +46,6 @@ struct question {
     std::chrono::milliseconds wait{0};      // For a change, if there is nothing else to say.
     std::optional<progress> known_progress; // Any other one ends the wait.
     std::size_t divisor = 1;                // Divides the limits on the size of the answer.
-    bool wants_kept = false; // Earlier mirrors do not set it, and treat compaction as a plain trim.
     // The digest of the last answer::stale. Any other list ends the wait. Earlier mirrors omit it.
     std::optional<std::string> known_stale;
 
@@ -74,7 +69,6 @@ struct stream_news {
 };
 
 struct answer {
-    int version = answer_version;
     std::string store_id; // Of upstream's store; a restore keeps it. Empty: unknown.
     std::string position;
     bool is_position_lost = false; // Upstream was restored: changes were missed.

@@ -32,7 +32,7 @@ bool survey::start_if_due() {
     if (!steps_.empty() || (!is_requested_ && clock::now() < next_pass_)) return false;
     ++started_pass_;
     is_requested_pass_ = std::exchange(is_requested_, false);
-    const std::size_t compared_max = can_compare_ && !is_first_pass_ ? widest_comparison : 0;
+    const std::size_t compared_max = is_first_pass_ ? 0 : widest_comparison;
     for (const std::string& pattern : patterns_)
         steps_.push_back({{name_pattern::of(pattern).prefix, {}, {}}, compared_max});
     return true;
@@ -71,13 +71,12 @@ void survey::prepare_comparison() {
     }
     range_digest digest(first.range);
     for (const store::stream_info& info : streams)
-        if (is_copied(info.stream)) digest.add(info, true);
+        if (is_copied(info.stream)) digest.add(info);
     local_digest_ = digest.finish();
     local_streams_ = streams.size();
 }
 
 std::vector<std::string> survey::take(const question& asked, const answer& given) {
-    can_compare_ = given.version >= 2;
     if (asked.list) return take_list(given);
     if (asked.compare) take_digest(given.digest);
     return {};
@@ -91,7 +90,7 @@ void survey::take_digest(const std::string& digest) {
         if (before != examined_in_last_pass_.end() && before->second == digest)
             return finish_step();
     }
-    const bool is_split = can_compare_ && local_streams_ > listed_streams_max;
+    const bool is_split = local_streams_ > listed_streams_max;
     steps_.front().compared_max =
         is_split ? std::max(listed_streams_max, local_streams_ / parts_per_split) : 0;
 }

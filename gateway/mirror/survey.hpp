@@ -71,7 +71,6 @@ private:
     // Maps local digests to upstream digests for ranges whose differences a pass has examined. Some
     // differences are permanent, for example if the mirror keeps fewer events than upstream.
     std::map<std::string, std::string> examined_, examined_in_last_pass_;
-    bool can_compare_ = false; // Older upstreams have no digests.
     bool is_requested_ = true;
     bool is_requested_pass_ = false;
     bool is_complete_ = false;

@@ -8,9 +8,8 @@
 
 namespace streamld::mirror {
 
-token_check::token_check(std::vector<std::string> patterns, bool has_token)
-    : patterns_(std::move(patterns)), has_token_(has_token),
-      unmatched_(patterns_.begin(), patterns_.end()) {}
+token_check::token_check(std::vector<std::string> patterns)
+    : patterns_(std::move(patterns)), unmatched_(patterns_.begin(), patterns_.end()) {}
 
 void token_check::take(const answer& given) {
     const auto is_denied = [&given](const std::string& one) { return given.denied.contains(one); };
@@ -24,12 +23,9 @@ void token_check::take(const answer& given) {
             return one.second.info.bounds.exists && covers(pattern, one.first);
         });
     });
-    // An older upstream does not say what the token covers.
-    const bool is_unknown = has_token_ && given.version < 2;
     suspected_.clear();
     for (const std::string& pattern : unmatched_)
-        if (is_unknown || is_denied(pattern) || given.restricted.contains(pattern))
-            suspected_.insert(pattern);
+        if (is_denied(pattern) || given.restricted.contains(pattern)) suspected_.insert(pattern);
 }
 
 void token_check::warn() {

@@ -8,7 +8,7 @@ namespace streamld::mirror {
 
 class token_check {
 public:
-    token_check(std::vector<std::string> patterns, bool has_token);
+    explicit token_check(std::vector<std::string> patterns);
 
     /// Throws std::runtime_error if the token may read none of the patterns.
     void take(const answer& given);
@@ -18,9 +18,8 @@ public:
 
 private:
     const std::vector<std::string> patterns_;
-    const bool has_token_;
     std::set<std::string> unmatched_;
-    std::set<std::string> suspected_; // Patterns that the token does not cover, or may not.
+    std::set<std::string> suspected_; // Patterns that the token does not cover.
 };
 
 } // namespace streamld::mirror

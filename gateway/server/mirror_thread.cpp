@@ -39,7 +39,7 @@ mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
                                    settings_.survey,
                                    settings.credentials.revocations
                                ),
-      token_check_(settings.hub.mirrored.patterns, !settings_.token_file.empty()),
+      token_check_(settings.hub.mirrored.patterns),
       upstream_(std::in_place, mirror::upstream_of(settings_)) {
     // This precedes the first reader, to whom a complete copy would otherwise appear stale.
     try {

@@ -43,12 +43,11 @@ void print_consumers(const boost::json::array& consumers, bool is_json) {
     table_rows rows{{"CONSUMER", "OFFSET", "LAG", "LOST"}};
     for (const boost::json::value& each : consumers) {
         if (is_json) out.write(boost::json::serialize(each) + "\n");
-        const auto* const lost = each.as_object().if_contains("lost"); // Older gateways omit it.
         rows.push_back({
             std::string{std::string_view{each.as_object().at("consumer").as_string()}},
             std::to_string(each.as_object().at("offset").as_int64()),
             std::to_string(each.as_object().at("lag").as_int64()),
-            lost == nullptr ? "-" : std::to_string(lost->as_int64()),
+            std::to_string(each.as_object().at("lost").as_int64()),
         });
     }
     if (!is_json) out.write(in_columns(rows));

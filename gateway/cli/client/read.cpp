@@ -78,7 +78,6 @@ public:
         if (call_.has("latest")) table_end_ = head;
         if (count_starts(call_) == 0) table_end_ = trimmed_through(stream);
         if (cursor_ > head) wait_for_mirror();
-        warnings_.set_stale(stream.contains("stale")); // Earlier releases send no header.
         while (!is_done_)
             read_on();
         out_.flush();

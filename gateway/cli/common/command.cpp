@@ -17,14 +17,8 @@ bool is_listed(const std::vector<std::string>& names, const std::string& name) {
     return std::ranges::find(names, name) != names.end();
 }
 
-/// `--stray X` and `--=X` are undocumented spellings of the operand X, kept for compatibility.
-bool is_operand_alias(const std::string& name) {
-    return name == "stray" || name.empty();
-}
-
 bool takes_value(const command& definition, const std::string& name) {
-    return is_listed(definition.options, name) || is_listed(definition.lists, name) ||
-           is_operand_alias(name);
+    return is_listed(definition.options, name) || is_listed(definition.lists, name);
 }
 
 void check_option(const command& definition, const parsed_argument& option) {
@@ -50,8 +44,8 @@ invocation parse_invocation(const command& definition, command_arguments rest) {
     while (!rest.empty() && std::string_view(rest.front()) != "--") {
         const parsed_argument argument = take_argument(rest, is_value);
         if (argument.is_option) check_option(definition, argument);
-        if (!argument.is_option || is_operand_alias(argument.name)) {
-            call.operands.push_back(argument.value.value_or(argument.text));
+        if (!argument.is_option) {
+            call.operands.push_back(argument.text);
             continue;
         }
         const auto [entry, is_new] = call.values.try_emplace(argument.name);

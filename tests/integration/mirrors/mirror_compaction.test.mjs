@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { startGateway } from "../../support/gateway.mjs";
-import { at, call, readAll } from "../../support/http.mjs";
+import { at, call } from "../../support/http.mjs";
 import { exported, level, ready, shows, startMirror, succeeds } from "../../support/mirrors.mjs";
 import { compact, deleteKey, setKeys, table } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
@@ -89,16 +89,4 @@ test("a load survives cut responses, a kill and a purge", async (t) => {
   await mirror.start();
 
   await assertSameTable(mirror, upstream, 19);
-});
-
-test("a mirror of an earlier release receives compaction as a plain trim", async (t) => {
-  const upstream = await startGateway(t);
-  await setKeys(upstream, "t", keys(3), 1);
-  await compact(upstream, "t", 2);
-  const mirror = await startMirror(t, await MirrorLink.open(t, upstream, { isVersion1: true }));
-  const { compacted, ...trimmed } = (await call(upstream, "GET", at("t"))).json;
-  assert.equal(compacted, true);
-  await until(async () => isDeepStrictEqual((await call(mirror, "GET", at("t"))).json, trimmed), "the mirror has the trimmed stream");
-  assert.deepEqual(await readAll(mirror, "t", { after: 2 }), await readAll(upstream, "t", { after: 2 }));
-  assert.deepEqual(await table(mirror, "t"), { k2: 1 });
 });

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
-import { at, call, fill, publish, publishBatch } from "../../support/http.mjs";
-import { backUp, exported, level, ready, startMirror } from "../../support/mirrors.mjs";
+import { at, call, publish, publishBatch } from "../../support/http.mjs";
+import { exported, level, ready, startMirror } from "../../support/mirrors.mjs";
 import { bySql, deleteStream } from "../../support/retention.mjs";
 import { until } from "../../support/wait.mjs";
 import { MirrorLink } from "./support/mirror_link.mjs";
@@ -60,22 +60,6 @@ test("it copies everything over a link that cuts long answers, and an oversized 
 
   await level(edge, origin, "s", { ignoresStaleness: true });
   link.answerBytesMax = Number.POSITIVE_INFINITY;
-  await level(edge, origin);
-  assert.deepEqual(await exported(edge), await exported(origin));
-});
-
-test("it follows an older upstream through breaks, trims and a restore", async (t) => {
-  const origin = await startGateway(t);
-  await publishBatch(origin, "long", Array(100).fill(`"${"x".repeat(2000)}"`));
-  const restore = await backUp(origin);
-  await fill(origin, "long", 2);
-  const edge = await startMirror(t, await MirrorLink.open(t, origin, { isVersion1: true, answerBytesMax: 60_000 }));
-  await ready(edge);
-  await call(origin, "DELETE", at("long", "/events?through=1"));
-  await level(edge, origin);
-
-  await restore();
-
   await level(edge, origin);
   assert.deepEqual(await exported(edge), await exported(origin));
 });

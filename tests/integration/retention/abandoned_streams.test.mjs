@@ -63,8 +63,7 @@ describe("a silent stream", () => {
         sqlite: "INSERT INTO streamld_retention (prefix, close_after) VALUES ('job.', 1);",
         postgres: "SELECT streamld.set_retention(prefix => 'job.', close_after => 1);",
       });
-      for (const query of ["", "&where=/n=1", "&conflate=1s"])
-        assert.deepEqual(await endOf(at("job.1", `/events?after=0${query}`)), { ...ended, event: {} });
+      for (const query of ["", "&where=/n=1", "&conflate=1s"]) assert.deepEqual(await endOf(at("job.1", `/events?after=0${query}`)), ended);
       assert.deepEqual(await client.typed("StreamEnded"), ended);
     });
     assert.equal((await endOf("/events?match=job.1*&after=0")).reason, "abandoned");

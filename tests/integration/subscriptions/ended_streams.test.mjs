@@ -39,7 +39,7 @@ const transports = {
   "event stream": (stream, after) =>
     withSse(gateway, at(stream, `/events?after=${after}`), {}, async (events) => {
       const { numbers, end } = await drain(events);
-      assert.deepEqual(end, { id: `${end.cursor}`, "@type": "StreamEnded", stream, cursor: end.cursor, event: {} });
+      assert.deepEqual(end, { id: `${end.cursor}`, "@type": "StreamEnded", stream, cursor: end.cursor });
       return { numbers, end: end.cursor };
     }),
   websocket: (stream, after) =>
@@ -203,7 +203,7 @@ describe("an event stream's end", () => {
     await close("first");
     await withSse(gateway, "/events?stream=first&stream=second&after=1", {}, async (events) => {
       const first = await events.named("end");
-      assert.deepEqual(first.body, { "@type": "StreamEnded", stream: "first", cursor: 2, event: {} });
+      assert.deepEqual(first.body, { "@type": "StreamEnded", stream: "first", cursor: 2 });
       await closeWith("second", "3");
 
       const second = await events.named("end");

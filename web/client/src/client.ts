@@ -52,11 +52,11 @@ type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
 /** Creates a client of one gateway. The client connects when you first subscribe, publish or save an offset. */
 export function createClient<Streams extends object = AnyStreams>(
   options: ClientOptions = {},
-): Required<Client<Streams>> {
-  return new StreamldClient(options) as Client as Required<Client<Streams>>;
+): Client<Streams> {
+  return new StreamldClient(options) as Client as Client<Streams>;
 }
 
-class StreamldClient implements Required<Client>, Carrier, RenewalSource {
+class StreamldClient implements Client, Carrier, RenewalSource {
   readonly renewalListeners = new Set<() => void>();
   readonly tokenListeners = new Set<(change: TokenChange) => void>();
   readonly deliveries = new Deliveries();

@@ -35,7 +35,7 @@ export interface EventStreamsHost extends Omit<LinkEvents, "onReady"> {
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
-interface PositionData extends Pick<Subscribed, "incomplete" | "snapshotTrimmed"> {
+interface PositionData extends Pick<Subscribed, "incomplete"> {
   readonly head?: number;
   /** Over several streams. */
   readonly heads?: Readonly<Record<string, number>>;
@@ -272,11 +272,11 @@ export class EventStreams {
   #accept(
     followed: Followed,
     { cursor: after, ...log }: Place,
-    { incomplete, snapshotTrimmed }: PositionData,
+    { incomplete }: PositionData,
   ): void {
     const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
-    const notice = { incomplete, snapshotTrimmed, head: followed.head };
+    const notice = { incomplete, head: followed.head };
     followed.hasLostRows = hasLostRows(notice);
     this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...notice, ...log }, 0);
     if (followed.stale) this.#tellStale(followed);

@@ -4,8 +4,6 @@ import type { Incomplete } from "./types.js";
 
 interface Notice {
   readonly incomplete?: Incomplete;
-  /** Earlier gateways send only this field. */
-  readonly snapshotTrimmed?: boolean | undefined;
 }
 
 /** Staleness can end, and the client continues a stopped search. */
@@ -13,7 +11,7 @@ const temporaryReasons = ["stale", "search-stopped"];
 
 /** Returns `losses` itself if the notice adds nothing. */
 export function addLosses(losses: Incomplete, notice: Notice = {}): Incomplete {
-  const { incomplete = notice.snapshotTrimmed ? ["snapshot-trimmed"] : [] } = notice;
+  const { incomplete = [] } = notice;
   const added = incomplete.filter(
     (one) => !temporaryReasons.includes(one) && !losses?.includes(one),
   );

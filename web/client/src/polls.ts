@@ -97,14 +97,7 @@ export class Polls {
     }
     const response = await this.#http.send(url, { signal });
     if (response.status === 409) return [[{ ...(await response.json()), ref }], 0];
-    if (!response.ok) {
-      const refusal = await readRefusal(response, ref);
-      // An earlier gateway lacks `format=messages`, but another transport may work later. Only the text
-      // distinguishes this from an invalid filter, because both have the type `invalid-parameter`.
-      if (refusal.detail.includes("`format`"))
-        throw new Error("the gateway is too old to poll a pattern");
-      return [[refusal], 0];
-    }
+    if (!response.ok) return [[await readRefusal(response, ref)], 0];
     const text = await readText(response, onProgress);
     const page = this.#http.parse(text);
     const messages =

@@ -21,9 +21,7 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
     });
   const take = ({ data }: MessageEvent) => events.onMessage(JSON.parse(data), data.length);
   const fail = () => events.onEnd({ reason: "the shared worker did not start" });
-  // The worker of an earlier gateway uses one credential for all tabs, so it must not get any request or token.
-  const takeGreeting = ({ data }: MessageEvent) => {
-    if (!JSON.parse(data).separatesUsers) return fail();
+  const takeGreeting = () => {
     port.onmessage = take;
     events.onAlive();
     events.onReady();

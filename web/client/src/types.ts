@@ -11,12 +11,8 @@ export interface StreamEvent<Payload = unknown> {
   readonly key?: string;
   /** When the event was stored, in seconds since 1970, by the store's clock. */
   readonly createdAt: number;
-  /**
-   * When the event was stored, in milliseconds since 1970, as `new Date()` accepts it. The client always sets this
-   * field to a number. An event that you construct yourself may omit it.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: no other type can be both omitted and read without a check for undefined.
-  readonly createdAtMs?: any;
+  /** When the event was stored, in milliseconds since 1970, as `new Date()` accepts it. */
+  readonly createdAtMs: number;
   /** The payload's content type. Absent for `application/json`. */
   readonly contentType?: string;
   /**
@@ -568,9 +564,6 @@ export type AnyStreams = Record<string, unknown>;
 /**
  * A client of one gateway. `Streams` maps stream names to payload types: `createClient<{ orders: Order }>()` accepts
  * only the stream `orders`.
- *
- * The object that `createClient` returns has every method. Your own implementation of this interface, such as a test
- * double, may omit the optional ones. Use `Required<Client>` as the type of a variable that holds a real client.
  */
 export interface Client<Streams extends object = AnyStreams> {
   /**
@@ -592,7 +585,7 @@ export interface Client<Streams extends object = AnyStreams> {
     options?: ReadOptions,
   ): Promise<ReadResult<Streams[Name]>>;
   /** Subscribes to all streams that match a pattern, including streams created later. `*` matches any characters. */
-  subscribeMatching?<Payload = unknown>(
+  subscribeMatching<Payload = unknown>(
     match: string,
     options?: PatternOptions<Payload>,
   ): PatternSubscription<Payload>;
@@ -600,12 +593,12 @@ export interface Client<Streams extends object = AnyStreams> {
    * Reads one page of events from the streams that match a pattern. Rejects with a GapError if `after` predates a
    * restore.
    */
-  readMatching?<Payload = unknown>(
+  readMatching<Payload = unknown>(
     match: string,
     options?: PatternReadOptions,
   ): Promise<PatternPage<Payload>>;
   /** Waits until the stream has all changes that its captured table has committed so far, and returns its head. */
-  sync?(stream: string, options?: Pick<ReadOptions, "signal">): Promise<number>;
+  sync(stream: string, options?: Pick<ReadOptions, "signal">): Promise<number>;
   /**
    * Publishes an event, and resolves when the event is on disk. The client retries after temporary errors without
    * creating duplicates. The payload is serialized immediately, so later changes to the object have no effect.
@@ -619,7 +612,7 @@ export interface Client<Streams extends object = AnyStreams> {
    * Publishes to many streams in one request, and resolves to one result per stream. The client retries after temporary
    * errors without creating duplicates. Streams succeed or fail independently; see `StreamldError.results`.
    */
-  publishMany?(
+  publishMany(
     events: Iterable<AddressedEvent<Streams>>,
     options?: PublishManyOptions,
   ): Promise<PublishedBatch[]>;
@@ -627,18 +620,18 @@ export interface Client<Streams extends object = AnyStreams> {
    * Publishes each payload of an iterable, or each line or SSE message of a response, as it arrives. The client sends
    * one streaming request and does not retry it. This works in Node, and in Chromium over HTTP/2 or later.
    */
-  publishEach?<Name extends keyof Streams & string>(
+  publishEach<Name extends keyof Streams & string>(
     stream: Name,
     source: AsyncIterable<Streams[Name]> | Iterable<Streams[Name]> | Response,
     options?: PublishEachOptions,
   ): Promise<PublishedRange>;
   /** Closes a stream permanently. Later publishes reject with `stream-closed`. Closing a closed stream succeeds. */
-  closeStream?(
+  closeStream(
     stream: keyof Streams & string,
     options?: Pick<PublishOptions, "signal">,
   ): Promise<StreamClosed>;
   /** Publishes a tombstone: an event that marks the key as deleted. */
-  deleteKey?(
+  deleteKey(
     stream: keyof Streams & string,
     key: string,
     options?: Pick<PublishOptions, "idempotencyKey" | "signal">,
@@ -647,24 +640,24 @@ export interface Client<Streams extends object = AnyStreams> {
    * Deletes a stream with its events and offsets. Resolves to false if the stream did not exist. The call does not wait
    * for pending publishes. Requires the `admin` permission.
    */
-  deleteStream?(stream: keyof Streams & string, options?: DeleteOptions): Promise<boolean>;
+  deleteStream(stream: keyof Streams & string, options?: DeleteOptions): Promise<boolean>;
   /** Creates or replaces the retention rule of a stream or prefix. Requires the `admin` permission. */
-  setRetention?(target: RetentionTarget, retention: Retention): Promise<void>;
+  setRetention(target: RetentionTarget, retention: Retention): Promise<void>;
   /** Removes the retention rule of a stream or prefix. Requires the `admin` permission. */
-  removeRetention?(target: RetentionTarget): Promise<void>;
+  removeRetention(target: RetentionTarget): Promise<void>;
   /**
    * Returns the retention rule that applies to a stream: its own rule, or else the rule of the longest matching prefix.
    */
-  getRetention?(stream: string): Promise<RetentionRule | undefined>;
+  getRetention(stream: string): Promise<RetentionRule | undefined>;
   /** Lists the retention rules that the token may change. Requires the `admin` permission. */
-  listRetention?(): Promise<RetentionRule[]>;
+  listRetention(): Promise<RetentionRule[]>;
   /**
    * Records that a consumer has processed all events up to and including the sequence number `offset`. Rejects with a
    * GapError if the stream was restored or deleted since this client delivered that event.
    */
   saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved>;
   /** Records that a consumer has processed all events of a pattern up to `position`. */
-  savePosition?(match: string, consumer: string, position: string): Promise<PositionSaved>;
+  savePosition(match: string, consumer: string, position: string): Promise<PositionSaved>;
   /** The current connection status. */
   readonly status: ConnectionStatus;
   /** Calls the listener immediately and whenever the status changes. Returns a function that removes the listener. */
@@ -677,14 +670,14 @@ export interface Client<Streams extends object = AnyStreams> {
    * Call it after each login and logout. If the function returns no token or another user's JWT, the views start empty,
    * and unconfirmed writes reject with the code `user-changed`.
    */
-  renewToken?(): Promise<void>;
+  renewToken(): Promise<void>;
   /** Ends all subscriptions and rejects pending publishes. The client cannot be used afterwards. */
   close(): void;
 }
 
 /** The client methods that a collection uses. */
-export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | "deleteKey"> &
-  Pick<Client, "subscribeMatching" | "sync">;
+export type CollectionClient = Pick<Client, "subscribe" | "publish" | "deleteKey"> &
+  Partial<Pick<Client, "subscribeMatching" | "sync">>;
 
 /** The name of a stream, or `{ match }` for all streams that match a pattern. */
 export type TableSource = string | { readonly match: string };

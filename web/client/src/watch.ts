@@ -130,7 +130,7 @@ export function watchStreams(
     const subscription =
       typeof source === "string"
         ? client.subscribe(source, options)
-        : (client as Required<Client>).subscribeMatching(source.match, {
+        : (client as Client).subscribeMatching(source.match, {
             ...options,
             removals: true,
           });

@@ -6,7 +6,7 @@ import type { History } from "./activity/history.js";
 import type { Observable } from "./dom/observable.js";
 
 export interface App {
-  readonly client: Required<Client>;
+  readonly client: Client;
   /** The gateway's figures since the page was opened. */
   readonly history: Observable<History>;
 }

@@ -102,9 +102,8 @@ def read_event(fields: JsonObject) -> Event:
 
 
 def read_reasons(page: JsonObject) -> list[str]:
-    """Returns why a page is incomplete. Gateways of earlier releases send only two flags."""
-    flags = {"snapshotTrimmed": "snapshot-trimmed", "stale": "stale"}
-    return page.get("incomplete") or [reason for flag, reason in flags.items() if page.get(flag)]
+    """Returns why a page is incomplete."""
+    return list(page.get("incomplete", ()))
 
 
 def read_gap(fields: JsonObject) -> Gap:

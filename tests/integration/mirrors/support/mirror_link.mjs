@@ -12,8 +12,6 @@ export class MirrorLink {
   /** Questions for which this is true are never answered. */
   withholds = () => false;
   withheld = 0;
-  /** Removes from questions and answers what the first version of the protocol did not have. */
-  isVersion1 = false;
 
   static async open(t, upstream, options = {}) {
     const link = Object.assign(new MirrorLink(), options);
@@ -33,9 +31,8 @@ export class MirrorLink {
       this.withheld += 1;
       return;
     }
-    const body = JSON.stringify(this.isVersion1 ? questionOfVersion1(question) : question);
-    const whole = Buffer.from(await (await fetch(upstream.base + request.url, { method: "POST", body })).arrayBuffer());
-    const answer = this.isVersion1 ? answerOfVersion1(whole) : whole;
+    const body = JSON.stringify(question);
+    const answer = Buffer.from(await (await fetch(upstream.base + request.url, { method: "POST", body })).arrayBuffer());
     const sent = answer.subarray(0, Math.min(answer.length, this.answerBytesMax));
     this.answered.push(question);
     this.bytes += sent.length;
@@ -43,14 +40,4 @@ export class MirrorLink {
     if (sent.length === answer.length) response.end(sent);
     else response.write(sent, () => response.socket?.end());
   }
-}
-
-function questionOfVersion1({ match, position, cursors, list, waitMs }) {
-  return { match, position, cursors, list: list && { prefix: list.prefix, after: list.after }, waitMs };
-}
-
-function answerOfVersion1(answer) {
-  const end = answer.indexOf("\n");
-  const { position, positionLost, listedThrough, hops, streams } = JSON.parse(answer.subarray(0, end));
-  return Buffer.concat([Buffer.from(JSON.stringify({ position, positionLost, listedThrough, hops, streams })), answer.subarray(end)]);
 }

@@ -8,7 +8,7 @@ import { type Access, fetchWithCookies } from "./requests.js";
 import type { ChartClient } from "./types.js";
 
 interface Entry extends Access {
-  readonly client: Required<Client>;
+  readonly client: Client;
   identity: string | undefined;
   users: number;
 }

@@ -3,7 +3,7 @@
 import type { Client, ClientOptions } from "../types.js";
 
 /** The client methods that a chart uses. */
-export type ChartClient = Pick<Required<Client>, "subscribe" | "subscribeMatching">;
+export type ChartClient = Pick<Client, "subscribe" | "subscribeMatching">;
 
 /** An attribute that takes several values accepts them as a JSON array. */
 export interface ChartAttributes {

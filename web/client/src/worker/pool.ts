@@ -6,7 +6,7 @@ import type { InternalOptions } from "../settings.js";
 import { withTimeout } from "../timers.js";
 import type { Client, ClientOptions, ConnectionStatus, OffsetSaved } from "../types.js";
 
-export interface PooledClient extends Required<Client>, Carrier {
+export interface PooledClient extends Client, Carrier {
   saveInEpoch(
     stream: string,
     consumer: string,

@@ -37,6 +37,7 @@ export class Tab implements Member, Recipient {
     this.#port = port;
     this.#pool = pool;
     port.onmessage = ({ data }) => this.#take(JSON.parse(data));
+    // A page with the client of 0.4.0 requires `separatesUsers`.
     this.tell({ "@type": "Status", status: { state: "connecting" }, separatesUsers: true });
     this.#requestCredential();
   }
@@ -78,11 +79,9 @@ export class Tab implements Member, Recipient {
         this.#unsubscribe(topicOf(message));
         if (message.ref !== undefined) this.tell({ "@type": "Unsubscribed", ref: message.ref });
         break;
-      case "Authenticate": {
-        const token = message.token ?? undefined; // Earlier clients can send null.
-        if (!this.#client || token !== this.#token) void this.#connect(token);
+      case "Authenticate":
+        if (!this.#client || message.token !== this.#token) void this.#connect(message.token);
         break;
-      }
       case "Seat":
         navigator.locks.request(message.seat, () => this.#close());
         break;
