@@ -139,16 +139,13 @@ const char* fault_of_secret(std::string_view text) {
         return "the file contains a URL; download the keys into the file";
     if (text.starts_with("# "))
         return "the file begins with a comment; it must contain only the secret";
+    if (text.size() > 2 && text.front() == text.back() && (text[0] == '"' || text[0] == '\''))
+        return "the secret is enclosed in quotes; remove them";
     if (is_error_message(text)) return "the file looks like an error message";
     const bool has_lines = text.find_first_of("\r\n") != npos;
     if (has_lines && text.find_first_not_of(encoded_lines) != npos)
         return "the file has several lines; it must contain only the secret";
     return nullptr;
-}
-
-bool is_in_quotes(std::string_view text) {
-    return text.size() > 2 && text.front() == text.back() &&
-           (text.front() == '"' || text.front() == '\'');
 }
 
 } // namespace
@@ -172,7 +169,6 @@ std::vector<std::string_view> read_shared_secret(std::string_view file) {
     // Many programs sign with the whole file. A binary secret probably includes its line break.
     if (line.size() < file.size())
         readings.insert(is_text(file) ? readings.end() : readings.begin(), file);
-    if (is_in_quotes(line)) readings.push_back(line.substr(1, line.size() - 2));
     return readings;
 }
 

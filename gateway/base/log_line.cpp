@@ -75,13 +75,13 @@ std::string json_line(const entry& told) {
     std::string line;
     json_object object{line};
     object.text("time", timestamp(told.at)).text("level", name_of(told.severity));
-    object.text("area", told.area).text("message", to_valid_utf8(told.message));
+    object.text("area", told.area).text("message", replace_invalid_utf8(told.message));
     for (const field& each : told.fields) {
         if (each.name.empty()) continue;
         if (each.is_number) {
             object.raw(each.name, each.value);
         } else {
-            object.text(each.name, to_valid_utf8(each.value));
+            object.text(each.name, replace_invalid_utf8(each.value));
         }
     }
     object.close();

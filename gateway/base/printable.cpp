@@ -2,20 +2,14 @@
 
 #include "base/utf8.hpp"
 
+#include <boost/locale/utf.hpp>
+
 #include <algorithm>
 #include <cstddef>
 
 namespace streamld {
 
 namespace {
-
-char32_t code_point_of(std::string_view character) noexcept {
-    char32_t code = static_cast<unsigned char>(character.front());
-    if (character.size() > 1) code &= 0x7fU >> character.size();
-    for (const char next : character.substr(1))
-        code = code << 6U | (static_cast<unsigned char>(next) & 0x3fU);
-    return code;
-}
 
 /// DEL, C1, the line and paragraph separators, and Unicode's Bidi_Control property.
 bool needs_unicode_escape(char32_t code) noexcept {
@@ -38,7 +32,8 @@ std::size_t append_character(std::string& out, std::string_view text) {
         return 1;
     }
     const std::string_view character = text.substr(0, size);
-    const char32_t code = code_point_of(character);
+    const auto* next = character.begin();
+    const char32_t code = boost::locale::utf::utf_traits<char>::decode_valid(next);
     if (needs_unicode_escape(code))
         append_hex_escape(out, "\\u", code, 4);
     else

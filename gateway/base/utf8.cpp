@@ -1,7 +1,8 @@
 #include "base/utf8.hpp"
 
 #include "base/ascii.hpp"
-#include "store/common/json_text.hpp"
+
+#include <boost/locale/utf.hpp>
 
 #include <algorithm>
 #include <array>
@@ -9,9 +10,12 @@
 namespace streamld {
 
 std::size_t utf8_character_size(std::string_view text) noexcept {
-    for (std::size_t size = 1; size <= std::min<std::size_t>(4, text.size()); ++size)
-        if (store::is_utf8(text.substr(0, size))) return size;
-    return 0;
+    namespace utf = boost::locale::utf;
+    const auto* end = text.begin();
+    const utf::code_point code = utf::utf_traits<char>::decode(end, text.end());
+    return code == utf::illegal || code == utf::incomplete
+               ? 0
+               : static_cast<std::size_t>(end - text.begin());
 }
 
 std::size_t incomplete_utf8_size(std::string_view text) noexcept {
@@ -49,17 +53,6 @@ std::string replace_invalid_utf8(std::string_view bytes) {
         bytes.remove_prefix(is_character ? size : 1);
     }
     return text;
-}
-
-std::string mask_non_ascii(std::string_view text) {
-    std::string masked{text};
-    for (char& c : masked)
-        if (!is_ascii(c)) c = '?';
-    return masked;
-}
-
-std::string to_valid_utf8(std::string_view text) {
-    return store::is_utf8(text) ? std::string{text} : mask_non_ascii(text);
 }
 
 } // namespace streamld

@@ -1,6 +1,5 @@
 #pragma once
-// Measures, truncates and repairs UTF-8 text. store::is_utf8() decides what is valid.
-// Pure functions; any thread.
+// Measures, truncates and repairs UTF-8 text. Pure functions; any thread.
 
 #include <cstddef>
 #include <string>
@@ -25,11 +24,5 @@ constexpr bool is_utf8_continuation(char byte) noexcept {
 
 /// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
 [[nodiscard]] std::string replace_invalid_utf8(std::string_view bytes);
-
-/// Replaces each byte that is not ASCII with `?`.
-[[nodiscard]] std::string mask_non_ascii(std::string_view text);
-
-/// Returns valid text unchanged, and applies mask_non_ascii() to any other.
-[[nodiscard]] std::string to_valid_utf8(std::string_view text);
 
 } // namespace streamld

@@ -14,18 +14,15 @@
 #include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
 
+#include <boost/locale/encoding_utf.hpp>
+
 namespace streamld::api {
 
 namespace {
 
 std::string latin1_as_utf8(std::string_view bytes) {
-    std::string text;
-    for (const char c : bytes) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte >= 0x80) text += static_cast<char>(0xC0 | byte >> 6);
-        text += static_cast<char>(byte >= 0x80 ? byte & 0xBF : byte);
-    }
-    return text;
+    const auto* const first = reinterpret_cast<const unsigned char*>(bytes.data());
+    return boost::locale::conv::utf_to_utf<char>(std::u32string(first, first + bytes.size()));
 }
 
 /// The binding wants percent-encoded UTF-8, perhaps in quotes. The SDK for JavaScript encodes

@@ -65,7 +65,6 @@ public:
 
     /// Lets the disk write while the copy is being made, and waits where it is far behind `size`.
     void write_back(std::uint64_t size) const {
-#ifdef __linux__
         ::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE);
         if (size <= under_way_max) return;
         const auto written = static_cast<off_t>(size - under_way_max);
@@ -73,7 +72,6 @@ public:
         if (::sync_file_range(descriptor_, 0, written, SYNC_FILE_RANGE_WAIT_BEFORE) != 0 &&
             (errno == EIO || errno == ENOSPC || errno == EDQUOT))
             refuse_write();
-#endif
     }
 
 private:

@@ -1,5 +1,7 @@
 #include "store/sqlite/capture/row.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -20,10 +22,7 @@ constexpr std::string_view key_text_template =
     "iif(typeof($) = 'blob', lower(hex($)), iif(typeof($) = 'real', quote($), $ || ''))";
 
 std::string replace_character(std::string_view text, char wanted, std::string_view replacement) {
-    std::string result;
-    for (const char& c : text)
-        result += c == wanted ? replacement : std::string_view(&c, 1);
-    return result;
+    return boost::replace_all_copy(std::string(text), std::string_view(&wanted, 1), replacement);
 }
 
 std::string for_column(std::string_view sql, const std::string& row, const std::string& column) {

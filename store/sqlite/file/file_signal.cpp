@@ -2,7 +2,6 @@
 
 #include "store/sqlite/file/file_rights.hpp"
 
-#ifdef __linux__
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -15,11 +14,8 @@
 #include <sys/inotify.h>
 #include <sys/prctl.h>
 #include <unistd.h>
-#endif
 
 namespace streamld::store::sqlite {
-
-#ifdef __linux__
 
 file_signal::file_signal(const std::string& path) : log_path_(path + "-wal") {
     database_name_ = std::filesystem::path(path).filename().string();
@@ -103,34 +99,5 @@ void file_signal::poke() noexcept {
     // A full counter means that a wake is already due.
     if (::write(poke_, &one, sizeof one) < 0) return;
 }
-
-#else
-
-file_signal::file_signal(const std::string& /*path*/) {}
-
-file_signal::~file_signal() = default;
-
-void file_signal::wait_exactly() noexcept {}
-
-bool file_signal::wait(std::chrono::microseconds at_most) {
-    std::unique_lock lock(mutex_);
-    const bool is_poked = changed_.wait_for(lock, at_most, [this] { return is_poked_; });
-    is_poked_ = false;
-    return is_poked;
-}
-
-void file_signal::wait_for_poke(std::chrono::milliseconds at_most) noexcept {
-    wait(at_most);
-}
-
-void file_signal::poke() noexcept {
-    {
-        const std::lock_guard lock(mutex_);
-        is_poked_ = true;
-    }
-    changed_.notify_one();
-}
-
-#endif
 
 } // namespace streamld::store::sqlite

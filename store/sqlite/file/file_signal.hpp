@@ -1,15 +1,10 @@
 #pragma once
-// Wakes the watcher when the -wal is written (inotify on Linux, which neither opens nor locks the
-// file) or when another thread pokes it. Elsewhere only pokes and the time-out wake.
+// Wakes the watcher when the -wal is written (inotify, which neither opens nor locks the
+// file) or when another thread pokes it.
 
 #include <atomic>
 #include <chrono>
 #include <string>
-
-#ifndef __linux__
-#include <condition_variable>
-#include <mutex>
-#endif
 
 namespace streamld::store::sqlite {
 
@@ -21,8 +16,8 @@ public:
     file_signal& operator=(const file_signal&) = delete;
     ~file_signal();
 
-    /// False: what others write is not noticed, since the system has no more watches to give or has
-    /// none at all. Any thread.
+    /// False: what others write is not noticed, since the system has no more watches to give.
+    /// Any thread.
     [[nodiscard]] bool is_watching() const noexcept { return is_watching_.load(); }
 
     /// From now on this thread's waits are not prolonged to save wake-ups (50 us by default).
@@ -39,7 +34,6 @@ public:
 
 private:
     std::atomic<bool> is_watching_{false};
-#ifdef __linux__
     void watch_log() noexcept;
     bool read_events() noexcept;
     bool take_poke() noexcept;
@@ -50,11 +44,6 @@ private:
     int poke_ = -1;
     int log_watch_ = -1;
     int directory_watch_ = -1;
-#else
-    std::mutex mutex_;
-    std::condition_variable changed_;
-    bool is_poked_ = false;
-#endif
 };
 
 } // namespace streamld::store::sqlite

@@ -136,12 +136,7 @@ void held_files::note_durable(std::int64_t change) noexcept {
 
 void held_files::make_durable(std::int64_t change) {
     if (change <= durable_.load(std::memory_order_relaxed)) return;
-#ifdef __linux__
-    const int result = ::fdatasync(log_descriptor_);
-#else
-    const int result = ::fsync(log_descriptor_);
-#endif
-    if (result != 0) throw storage_fault(failure_cause::file_inaccessible);
+    if (::fdatasync(log_descriptor_) != 0) throw storage_fault(failure_cause::file_inaccessible);
     sync_checkpoint(true);
     note_durable(change);
 }

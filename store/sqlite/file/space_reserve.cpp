@@ -5,13 +5,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
-#include <utility>
-
-#ifdef __linux__
 #include <fcntl.h>
+#include <filesystem>
 #include <unistd.h>
-#endif
+#include <utility>
 
 namespace streamld::store::sqlite {
 
@@ -31,8 +28,6 @@ std::filesystem::space_info disk_of(const std::string& path) noexcept {
 }
 
 } // namespace
-
-#ifdef __linux__
 
 space_reserve::space_reserve(const std::string& path, incident_list& incidents)
     : incidents_(incidents), path_(path) {
@@ -57,21 +52,6 @@ bool space_reserve::allocate() noexcept {
 void space_reserve::give() noexcept {
     is_held_ = ::ftruncate(descriptor_, 0) != 0;
 }
-
-#else
-
-space_reserve::space_reserve(const std::string& path, incident_list& incidents)
-    : incidents_(incidents), path_(path) {}
-
-space_reserve::~space_reserve() = default;
-
-bool space_reserve::allocate() noexcept {
-    return false;
-}
-
-void space_reserve::give() noexcept {}
-
-#endif
 
 // This requires twice the size, so that a nearly full disk does not alternate between two states.
 bool space_reserve::take() noexcept {

@@ -5,11 +5,8 @@
 
 #include <sqlite3.h>
 
-#ifdef __linux__
-#include <sys/vfs.h>
-#endif
-
 #include <filesystem>
+#include <sys/vfs.h>
 #include <thread>
 
 namespace streamld::store::sqlite {
@@ -18,7 +15,6 @@ namespace {
 
 // The name of a network file system, or null. WAL's shared memory does not work over one.
 const char* network_file_system(const std::string& path) {
-#ifdef __linux__
     struct statfs info {};
 
     if (::statfs(path.c_str(), &info) != 0) return nullptr;
@@ -44,10 +40,6 @@ const char* network_file_system(const std::string& path) {
     default:
         return nullptr;
     }
-#else
-    (void)path;
-    return nullptr;
-#endif
 }
 
 void refuse_network(const std::string& path) {

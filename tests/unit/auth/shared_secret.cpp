@@ -94,14 +94,13 @@ BOOST_AUTO_TEST_CASE(bytes_with_a_line_end_of_an_editor_are_taken_without_it_too
     BOOST_TEST((readings.back() == secret));
 }
 
-BOOST_AUTO_TEST_CASE(a_secret_in_quotes_is_taken_without_them_too) {
-    const std::string file = '"' + hex + "\"\r\n";
+BOOST_AUTO_TEST_CASE(a_secret_in_quotes_is_refused_for_its_quotes) {
+    const auto names_quotes = [](const std::invalid_argument& refusal) {
+        return std::string_view(refusal.what()).contains("enclosed in quotes");
+    };
 
-    const auto readings = read_shared_secret(file);
-
-    BOOST_REQUIRE(readings.size() == 3U);
-    BOOST_TEST(readings.front() == '"' + hex + '"');
-    BOOST_TEST(readings.back() == hex);
+    for (const std::string& file : {'"' + hex + "\"\r\n", '\'' + hex + '\''})
+        BOOST_CHECK_EXCEPTION((void)read_shared_secret(file), std::invalid_argument, names_quotes);
 }
 
 BOOST_AUTO_TEST_CASE(a_key_or_token_is_none_however_it_is_wrapped) {

@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(json_is_utf8_whatever_a_value_has) {
 
     const auto parsed = boost::json::parse(told).as_object();
     BOOST_TEST(parsed.at("good").as_string() == "\u00e9");
-    BOOST_TEST(parsed.at("bad").as_string() == "a?");
+    BOOST_TEST(parsed.at("bad").as_string() == "a\uFFFD");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -24,9 +24,9 @@ BOOST_AUTO_TEST_CASE(a_character_of_any_size_counts_once) {
     BOOST_TEST(streamld::count_code_points("aé€😀") == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(only_invalid_text_is_masked) {
-    BOOST_TEST(streamld::to_valid_utf8("aé") == "aé");
-    BOOST_TEST(streamld::to_valid_utf8("aé\xff") == "a???");
+BOOST_AUTO_TEST_CASE(only_invalid_bytes_are_replaced) {
+    BOOST_TEST(streamld::replace_invalid_utf8("aé") == "aé");
+    BOOST_TEST(streamld::replace_invalid_utf8("aé\xff") == "aé\uFFFD");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
