@@ -35,7 +35,9 @@ bool lease_registry::holds_key_in(const std::string& stream) const {
 }
 
 void lease_registry::count_key(const std::string& stream, const std::string& key, int change) {
-    if (!key.empty() && (key_counts_[stream] += change) == 0) key_counts_.erase(stream);
+    if (key.empty()) return;
+    const auto count = key_counts_[stream] += change;
+    if (count == 0) key_counts_.erase(stream);
 }
 
 std::vector<store::lease_request> lease_registry::take_released() {
