@@ -69,7 +69,8 @@ class Side {
 }
 
 async function assertSameBytes(ours, theirs, isEarlier) {
-  const textOf = ({ text, read }) => (isEarlier ? withoutNewSignals(text, read) : text);
+  // The SSE signals of 0.4.0 have an empty `event`.
+  const textOf = ({ text, read }) => (isEarlier ? withoutNewSignals(text, read) : text).replaceAll(',"event":{}}', "}");
   const differ = (a, b) => a.text !== b.text && textOf(a) !== textOf(b) && !(a.dependsOnTiming && b.dependsOnTiming);
   const firstDifference = () => ours.recordings.findIndex((recording, index) => differ(recording, theirs.recordings[index]));
   try {
