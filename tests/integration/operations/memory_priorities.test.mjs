@@ -182,7 +182,8 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     process.kill(gateway.pid, "SIGCONT");
     await untilStalled(gateway, crowd.length);
 
-    assert.ok((await heldBytes(gateway)) < 12 * mebibyte);
+    // Even readers that have fallen out of step need only two small batches each. A copy of the page for each needs over 32 MiB.
+    assert.ok((await heldBytes(gateway)) < 26 * mebibyte);
     assert.equal((await call(gateway, "GET", at("jobs", "/events?after=0&limit=1000"))).status, 200);
   });
 
