@@ -17,6 +17,9 @@ export const exportOf = (store, ...options) => command(["export", store, ...opti
 /** A planned move, which keeps the epochs. The options are those of the export. */
 export const move = async (from, to, ...options) => command(["import", to.store, "--keep-epochs"], await exportOf(from.store, ...options));
 
+/** An earlier release wrote a lower version into the header, which also changes the checksums. */
+export const withoutVersion = (text) => text.replace(/"version":\d+,/, "").replace(/^\{"sha256".*\n/gm, "");
+
 /** Positions belong to one store's journal, so equal streams can differ in them. */
 export const withoutPositions = (text) => text.replace(/,"(position|\w+Position|deletedHead)":\d+/g, "");
 

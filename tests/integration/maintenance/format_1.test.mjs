@@ -17,7 +17,7 @@ import { brief, patternReaders } from "../../support/pattern_readers.mjs";
 import { forThisVersion, freshDatabase, psqlOk, SqlSession, usesPostgres } from "../../support/postgres.mjs";
 import { run, SqliteSession, sqliteOk } from "../../support/process.mjs";
 import { readSample, samplePath } from "../../support/releases.mjs";
-import { command, exportOf, move, withoutExpiredKey, withoutPositions } from "../../support/transfer.mjs";
+import { command, exportOf, move, withoutExpiredKey, withoutPositions, withoutVersion } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
 
 const engine = usesPostgres ? "postgres" : "sqlite";
@@ -45,7 +45,7 @@ const verifiedFormat = async (store) => Number(/schema version (\d+)/.exec(await
 
 /** Apart from new fields, the export must be the one that the earlier commit wrote, byte for byte. */
 async function assertContents(store, commit, { keepsExpiredKey = false } = {}) {
-  const lines = (text) => (keepsExpiredKey ? text : withoutExpiredKey(text)).split("\n").filter((line) => !line.startsWith('{"sha256"'));
+  const lines = (text) => withoutVersion(keepsExpiredKey ? text : withoutExpiredKey(text)).split("\n");
   const exported = withoutPositions(await exportOf(store)).replace(/,"snapshotTrimmed":\w+|,"origins":"[^"]*"/g, "");
   assert.deepEqual(lines(exported), lines(readFixture(commit, "export")));
 }

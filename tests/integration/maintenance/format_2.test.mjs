@@ -15,13 +15,13 @@ import { sqliteOk } from "../../support/process.mjs";
 import { readSample, samplePath } from "../../support/releases.mjs";
 import { rulePath, setRule } from "../../support/retention.mjs";
 import { accepts, asUser, loginArgs } from "../../support/revocations.mjs";
-import { command, exportOf } from "../../support/transfer.mjs";
+import { command, exportOf, withoutVersion } from "../../support/transfer.mjs";
 
 const roles = await command(["sql", "--engine", "postgres", "--roles"]);
 
 async function assertWhole(store) {
   await command(["verify", store]);
-  assert.equal(await exportOf(store), readSample("b1a1582", `${store.split(":")[0]}.export`));
+  assert.equal(withoutVersion(await exportOf(store)), withoutVersion(readSample("b1a1582", `${store.split(":")[0]}.export`)));
 }
 
 async function createDatabase(t, sql = readSample("b1a1582", "postgres.sql") + roles) {

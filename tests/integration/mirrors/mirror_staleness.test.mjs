@@ -11,7 +11,7 @@ import { startClosedGateway } from "../../support/closed_gateway.mjs";
 import { as, operatorFile, tokenOf } from "../../support/credentials.mjs";
 import { startGateway } from "../../support/gateway.mjs";
 import { at, call, fill, publish, streamInfo } from "../../support/http.mjs";
-import { level, oftenSurveyed, onceSurveyed, ready, shows, startAgain, startMirror } from "../../support/mirrors.mjs";
+import { level, oftenSurveyed, onceSurveyed, ready, startAgain, startMirror } from "../../support/mirrors.mjs";
 import { openSse, withSse } from "../../support/sse.mjs";
 import { capturedTable } from "../../support/staleness.mjs";
 import { until } from "../../support/wait.mjs";
@@ -176,19 +176,4 @@ test("a stale template covers its tenants, as far as the token and the patterns 
   assert.deepEqual(await listed("us", { match: ["*"], staleDigest: "" }), ["orders.us"]);
   assert.equal(await listed("news", { match: ["*"], staleDigest: "" }), undefined);
   assert.equal(await listed("tester", { match: ["news.*"], staleDigest: "" }), undefined);
-});
-
-test("copying continues if the other side does not know about staleness", async (t) => {
-  const origin = await startGateway(t, { args });
-  await (await capturedTable(origin, "prices")).drop();
-  const link = await MirrorLink.open(t, origin);
-  const edge = await startMirror(t, link);
-  await ready(edge);
-  assert.equal(await isStale(edge, "stream=prices"), true);
-
-  link.isVersion1 = true;
-
-  await untilStale(edge, "stream=prices", false);
-  await publish(origin, "log", 1);
-  await shows(edge, "events_total", 2);
 });

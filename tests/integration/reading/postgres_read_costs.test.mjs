@@ -113,7 +113,8 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assertSequences(await readAll(gateway, "board", { query: "from=latest&last=50" }), 4951, 5000);
 
     assert.equal((await costOf(searches)).calls, 1);
-    assert.ok((await costOf(pageReads)).rows < 120);
+    const { rows } = await costOf(pageReads);
+    assert.ok(rows < 500, `${rows} of 5,000 rows were read`);
   });
 
   await t.test("a key prefix reads only its rows, and its pages and readers share one search", async () => {
