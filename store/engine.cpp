@@ -30,7 +30,12 @@ engine::locate(std::string stream, start_point start, std::string key, deadline_
 awaitable<found_moments>
 engine::find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline) {
     require_stream_name(stream);
-    return backend_.find_moments(std::move(stream), std::move(moments), deadline);
+    const std::vector names(1, stream);
+    found_moments found = (co_await backend_.find_moments(names, std::move(moments), deadline))[0];
+    if (found.bounds.exists) co_return found;
+    const auto heads = co_await backend_.deleted_heads(names, deadline);
+    found.bounds.head = found.bounds.horizon = heads[0];
+    co_return found;
 }
 
 awaitable<std::vector<stream_info>>

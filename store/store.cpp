@@ -110,9 +110,6 @@ public:
 
     void restored() noexcept override { look_at_all(); }
 
-    // A library has no log; the next operation's own error says what is wrong.
-    void trouble(boost::system::error_code /*code*/, std::string_view /*what*/) noexcept override {}
-
     [[nodiscard]] deadline_t deadline() const {
         return std::chrono::steady_clock::now() + operation_timeout;
     }
@@ -214,9 +211,7 @@ awaitable<std::vector<stream_event>> subscription::next(std::chrono::millisecond
 // ---------------------------------------------------------------- stream
 
 awaitable<offset_t> stream::publish(std::string payload) {
-    std::optional<std::string> no_key;
-    const offset_t offset = co_await publish_with_key(std::move(no_key), std::move(payload));
-    co_return offset;
+    return publish_with_key(std::nullopt, std::move(payload));
 }
 
 awaitable<offset_t> stream::publish_with_key(std::optional<std::string> key, std::string payload) {
@@ -251,9 +246,7 @@ awaitable<offset_t> stream::close() {
 
 awaitable<append_outcome> stream::append(append_request request) {
     request.stream = name_;
-    const auto deadline = store_->impl_->deadline();
-    const append_outcome outcome = co_await store_->raw().append(std::move(request), deadline);
-    co_return outcome;
+    co_return co_await store_->raw().append(std::move(request), store_->impl_->deadline());
 }
 
 awaitable<std::vector<stream_event>> stream::read_since(offset_t after, std::size_t limit) {
@@ -266,29 +259,26 @@ awaitable<std::vector<stream_event>> stream::read_since(offset_t after, std::siz
 awaitable<std::vector<stream_event>>
 stream::read_from_consumer(std::string consumer, std::size_t limit) {
     const offset_t saved = co_await get_offset(std::move(consumer));
-    auto events = co_await read_since(saved, limit);
-    co_return events;
+    co_return co_await read_since(saved, limit);
 }
 
 awaitable<offset_t> stream::first_since(std::int64_t moment) {
     std::vector<std::int64_t> moments(1, moment);
-    const auto deadline = store_->impl_->deadline();
     const found_moments found =
-        co_await store_->raw().find_moments(name_, std::move(moments), deadline);
+        co_await store_->raw().find_moments(name_, std::move(moments), store_->impl_->deadline());
     co_return found.offsets.empty() ? found.bounds.head + 1 : found.offsets.front();
 }
 
 awaitable<save_outcome> stream::save_offset(std::string consumer, offset_t offset) {
-    const auto deadline = store_->impl_->deadline();
-    const save_outcome outcome =
-        co_await store_->raw().save_offset(name_, std::move(consumer), offset, deadline);
-    co_return outcome;
+    co_return co_await store_->raw().save_offset(
+        name_, std::move(consumer), offset, store_->impl_->deadline()
+    );
 }
 
 awaitable<offset_t> stream::get_offset(std::string consumer) {
-    const auto deadline = store_->impl_->deadline();
-    const offset_t offset = co_await store_->raw().get_offset(name_, std::move(consumer), deadline);
-    co_return offset;
+    co_return co_await store_->raw().get_offset(
+        name_, std::move(consumer), store_->impl_->deadline()
+    );
 }
 
 awaitable<subscription> stream::subscribe(std::optional<offset_t> after) {
@@ -296,9 +286,7 @@ awaitable<subscription> stream::subscribe(std::optional<offset_t> after) {
         require_offset(*after);
         co_return subscription(*store_, name_, *after, std::string());
     }
-    start_point live;
-    subscription made = co_await subscribe_at(std::move(live));
-    co_return made;
+    co_return co_await subscribe_at(start_point());
 }
 
 awaitable<subscription> stream::subscribe_from_consumer(std::string consumer) {
@@ -306,16 +294,14 @@ awaitable<subscription> stream::subscribe_from_consumer(std::string consumer) {
 }
 
 awaitable<subscription> stream::subscribe_at(start_point start) {
-    const auto deadline = store_->impl_->deadline();
-    position found =
-        co_await store_->raw().locate(name_, std::move(start), std::string(), deadline);
+    position found = co_await store_->raw().locate(
+        name_, std::move(start), std::string(), store_->impl_->deadline()
+    );
     co_return subscription(*store_, name_, found.after, std::move(found.info.bounds.epoch));
 }
 
 awaitable<subscription> stream::subscribe_latest() {
-    latest_request request;
-    request.stream = name_;
-    request.offsets_max = static_cast<std::size_t>(offset_max);
+    latest_request request{.stream = name_, .offsets_max = static_cast<std::size_t>(offset_max)};
     const auto deadline = store_->impl_->deadline();
     latest_offsets found = co_await store_->impl_->inner->find_latest(std::move(request), deadline);
     subscription made(*store_, name_, 0, std::move(found.bounds.epoch));
@@ -331,35 +317,22 @@ awaitable<subscription> stream::subscribe_latest() {
 }
 
 awaitable<stream_info> stream::remove(std::optional<offset_t> expected_head) {
-    delete_request request;
-    request.stream = name_;
-    request.expected_head = expected_head;
-    const auto deadline = store_->impl_->deadline();
-    stream_info last = co_await store_->raw().delete_stream(std::move(request), deadline);
-    co_return last;
+    delete_request request{.stream = name_, .expected_head = expected_head};
+    co_return co_await store_->raw().delete_stream(std::move(request), store_->impl_->deadline());
 }
 
 awaitable<trim_outcome> stream::trim_to(offset_t horizon, std::optional<offset_t> expected_head) {
-    trim_request request;
-    request.stream = name_;
-    request.through = horizon;
-    request.expected_head = expected_head;
-    const auto deadline = store_->impl_->deadline();
-    trim_outcome outcome = co_await store_->raw().trim(std::move(request), deadline);
-    co_return outcome;
+    trim_request request{.stream = name_, .through = horizon, .expected_head = expected_head};
+    co_return co_await store_->raw().trim(std::move(request), store_->impl_->deadline());
 }
 
 awaitable<trim_outcome> stream::compact_to(offset_t horizon) {
     const trim_request request{.stream = name_, .through = horizon, .keep_latest = true};
-    const auto deadline = store_->impl_->deadline();
-    trim_outcome outcome = co_await store_->raw().trim(request, deadline);
-    co_return outcome;
+    co_return co_await store_->raw().trim(request, store_->impl_->deadline());
 }
 
 awaitable<std::optional<stream_info>> stream::info() {
-    const auto deadline = store_->impl_->deadline();
-    auto found = co_await store_->raw().info(name_, deadline);
-    co_return found;
+    co_return co_await store_->raw().info(name_, store_->impl_->deadline());
 }
 
 // ---------------------------------------------------------------- event_store
@@ -385,47 +358,37 @@ stream event_store::stream_named(std::string name) {
 
 awaitable<std::vector<stream_info>>
 event_store::streams(std::string prefix, std::string after, std::size_t limit) {
-    const auto deadline = impl_->deadline();
-    auto found = co_await raw().streams(std::move(prefix), std::move(after), limit, deadline);
-    co_return found;
+    co_return co_await raw().streams(std::move(prefix), std::move(after), limit, impl_->deadline());
 }
 
 awaitable<void> event_store::set_rule(retention_rule rule) {
-    const auto deadline = impl_->deadline();
-    co_await raw().set_rule(std::move(rule), deadline);
+    co_await raw().set_rule(std::move(rule), impl_->deadline());
 }
 
 awaitable<void> event_store::remove_rule(retention_scope scope) {
-    const auto deadline = impl_->deadline();
-    co_await raw().remove_rule(std::move(scope), deadline);
+    co_await raw().remove_rule(std::move(scope), impl_->deadline());
 }
 
 awaitable<std::vector<retention_rule>>
 event_store::rules(bool of_prefixes, std::string from, std::size_t limit) {
-    const auto deadline = impl_->deadline();
-    auto found = co_await raw().rules(of_prefixes, std::move(from), limit, deadline);
-    co_return found;
+    co_return co_await raw().rules(of_prefixes, std::move(from), limit, impl_->deadline());
 }
 
 awaitable<void> event_store::set_schema(schema_rule rule) {
-    const auto deadline = impl_->deadline();
-    co_await raw().set_schema(std::move(rule), deadline);
+    co_await raw().set_schema(std::move(rule), impl_->deadline());
 }
 
 awaitable<void> event_store::remove_schema(retention_scope scope) {
-    const auto deadline = impl_->deadline();
-    co_await raw().remove_schema(std::move(scope), deadline);
+    co_await raw().remove_schema(std::move(scope), impl_->deadline());
 }
 
 awaitable<std::vector<schema_rule>> event_store::schemas() {
-    const auto deadline = impl_->deadline();
-    auto found = co_await raw().schemas(std::nullopt, deadline);
+    auto found = co_await raw().schemas(std::nullopt, impl_->deadline());
     co_return std::move(found->rules);
 }
 
 awaitable<void> event_store::transaction(std::function<awaitable<void>(tx_handle&)> work) {
-    const auto deadline = impl_->deadline();
-    co_await raw().transaction(std::move(work), deadline);
+    co_await raw().transaction(std::move(work), impl_->deadline());
 }
 
 awaitable<void> event_store::close() {

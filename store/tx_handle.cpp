@@ -16,8 +16,7 @@ tx_handle::read_since_tx(std::string stream, offset_t after, std::size_t limit) 
 boost::asio::awaitable<std::vector<stream_event>>
 tx_handle::read_from_consumer_tx(std::string stream, std::string consumer, std::size_t limit) {
     const offset_t saved = co_await get_offset_tx(stream, std::move(consumer));
-    auto events = co_await read_since_tx(std::move(stream), saved, limit);
-    co_return events;
+    co_return co_await read_since_tx(std::move(stream), saved, limit);
 }
 
 } // namespace streamld::store

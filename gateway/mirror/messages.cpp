@@ -153,10 +153,7 @@ store::stream_info read_info(const json::value& from) {
     if (bounds.exists && from.as_object().contains("keptAfter"))
         bounds.kept_after = member<store::offset_t>(from, "keptAfter");
     bounds.purged_through = member<store::offset_t>(from, "purgedThrough");
-    // An earlier upstream does not say whether the trimmed events included a snapshot.
-    bounds.has_trimmed_snapshot = from.as_object().contains("snapshotTrimmed")
-                                      ? member<bool>(from, "snapshotTrimmed")
-                                      : bounds.horizon > 0;
+    bounds.has_trimmed_snapshot = member<bool>(from, "snapshotTrimmed");
     require(bounds.kept_after >= 0 && bounds.purged_through <= bounds.horizon);
     require(store::is_valid_name(info.stream) && (!bounds.exists || store::is_epoch(bounds.epoch)));
     require(is_offset(bounds.head) && is_offset(bounds.horizon) && bounds.horizon <= bounds.head);
@@ -194,7 +191,7 @@ std::string encode(const question& asked) {
     if (asked.known_progress) out["progress"] = static_cast<unsigned>(*asked.known_progress);
     if (asked.divisor > 1) out["divisor"] = asked.divisor;
     out["kept"] = true; // An upstream of 0.4.0 would otherwise omit the kept events.
-    if (asked.known_stale) out["staleDigest"] = *asked.known_stale;
+    out["staleDigest"] = asked.known_stale;
     out["waitMs"] = asked.wait.count();
     return json::serialize(out);
 }
@@ -218,8 +215,7 @@ std::optional<question> parse_question(std::string_view text) try {
     asked.compare = read_range(from, "compare");
     if (from.as_object().contains("progress"))
         asked.known_progress = read_progress(from, "progress");
-    if (from.as_object().contains("staleDigest"))
-        asked.known_stale = member<std::string>(from, "staleDigest");
+    asked.known_stale = member<std::string>(from, "staleDigest");
     asked.divisor = std::clamp<std::size_t>(member<std::size_t>(from, "divisor"), 1, divisor_max);
     require(!asked.patterns.empty() && asked.patterns.size() <= patterns_max);
     require(std::ranges::all_of(asked.patterns, store::is_valid_key));

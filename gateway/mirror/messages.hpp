@@ -46,8 +46,7 @@ struct question {
     std::chrono::milliseconds wait{0};      // For a change, if there is nothing else to say.
     std::optional<progress> known_progress; // Any other one ends the wait.
     std::size_t divisor = 1;                // Divides the limits on the size of the answer.
-    // The digest of the last answer::stale. Any other list ends the wait. Earlier mirrors omit it.
-    std::optional<std::string> known_stale;
+    std::string known_stale; // The digest of the last answer::stale. Any other list ends the wait.
 
     [[nodiscard]] std::size_t share_of(std::size_t limit) const noexcept {
         return std::max<std::size_t>(1, limit / divisor);

@@ -97,9 +97,7 @@ void survey::take_digest(const std::string& digest) {
 
 std::vector<std::string> survey::take_list(const answer& given) {
     name_range listed = steps_.front().range;
-    // An older upstream ignores the end of the range.
-    const bool has_more = !given.listed_through.empty() && listed.reaches(given.listed_through) &&
-                          given.listed_through != listed.through;
+    const bool has_more = !given.listed_through.empty() && given.listed_through != listed.through;
     if (has_more) listed.through = given.listed_through;
     std::vector<std::string> unlisted;
     for (store::stream_info& info : here_.streams(listed, std::numeric_limits<std::size_t>::max()))

@@ -101,13 +101,9 @@ public:
     /// Moments are milliseconds since 1970, and each takes O(log n) reads. If the store's clock was
     /// set back, the answer can be any event that directly follows an older one. It is never older
     /// than its moment, a later moment never has an earlier answer, and all engines agree.
-    virtual boost::asio::awaitable<found_moments>
-    find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline) = 0;
-
-    /// The same for one moment in each stream, in their order, at less cost than one call each. The
-    /// bounds of a stream that does not exist may omit its deletion.
-    virtual boost::asio::awaitable<std::vector<found_moments>> find_moment_in_each(
-        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
+    /// Returns one result for each stream. The bounds of a missing stream may omit its deletion.
+    virtual boost::asio::awaitable<std::vector<found_moments>> find_moments(
+        std::vector<std::string> streams, std::vector<std::int64_t> moments, deadline_t deadline
     ) = 0;
 
     /// The cost grows with the number of the stream's keys, not with that of its events.

@@ -37,24 +37,24 @@ public:
     virtual ~store_observer() = default;
 
     /// This process has made these events durable.
-    virtual void committed(std::span<const committed_append> appends) noexcept = 0;
+    virtual void committed(std::span<const committed_append> /*appends*/) noexcept {}
 
     /// True if a reader waits for this stream. Only then is a grown_stream's page worth its cost.
     [[nodiscard]] virtual bool is_followed(std::string_view /*stream*/) noexcept { return false; }
 
-    /// These streams now have at least these heads, whoever has published. One call has all changes
+    /// These streams now have at least these heads, through any process. One call has all changes
     /// of a poll, in any order, so that a replica can read new revocations before the rest.
-    virtual void grown(std::vector<grown_stream> streams) noexcept = 0;
+    virtual void grown(std::vector<grown_stream> /*streams*/) noexcept {}
 
     /// Changes may have gone unreported, so the observer must check every stream.
-    virtual void look_at_all() noexcept = 0;
+    virtual void look_at_all() noexcept {}
 
     /// The store has returned to an earlier state, as after a restore or a failover that lost
     /// commits. Every stream has a new epoch, so all cursors are invalid.
     virtual void restored() noexcept {}
 
     /// For the log: background work has failed. An empty code means that it has recovered.
-    virtual void trouble(boost::system::error_code code, std::string_view what) noexcept = 0;
+    virtual void trouble(boost::system::error_code /*code*/, std::string_view /*what*/) noexcept {}
 
     /// For the log: the store works, but a safeguard is disabled.
     virtual void warning(std::string_view /*what*/) noexcept {}
@@ -65,5 +65,8 @@ public:
     /// Reports the status of all captured tables, at each poll interval.
     virtual void captures_inspected(const capture_list& /*captures*/) noexcept {}
 };
+
+/// Ignores all reports.
+inline store_observer null_observer;
 
 } // namespace streamld::store

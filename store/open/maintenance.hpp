@@ -92,7 +92,7 @@ move_report import_store(
 
 enum class carrier_use;
 
-/// For exports, imports and mirrors; the header of a carrier is not installed.
+/// For exports, imports and mirrors.
 [[nodiscard]] std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use);
 
 /// True if the store exists and has an older storage format. Changes nothing.
@@ -103,10 +103,9 @@ struct migrate_report {
     schema_state after;
 };
 
-/// Converts a store to the current format in one transaction, even if older gateways are using it.
-/// Their reads and writes fail afterwards. Throws errc::foreign if there is no store, and
-/// errc::full if the disk has too little free space. If there is something to convert, the watch is
-/// called at the start and then at least every few seconds, with numbers of events.
+/// Converts a store to the current format in one transaction. Throws errc::foreign if there is no
+/// store, and errc::full if the disk has too little free space. If there is something to convert,
+/// the watch is called at the start and then at least every few seconds, with numbers of events.
 migrate_report migrate(const std::string& url, const job_watch& watch = {});
 
 } // namespace streamld::store

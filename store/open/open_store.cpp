@@ -112,8 +112,9 @@ std::unique_ptr<backend>
 open_engine(const std::string& url, const open_options& options, store_observer* observer) {
     const std::string fault = fault_of_store_url(url);
     if (!fault.empty()) throw error(errc::foreign, fault);
-    if (is_postgres_url(url)) return postgres::open_postgres_engine(url, options, observer);
-    return sqlite::open_sqlite_engine(sqlite_path(url), options, observer);
+    store_observer& target = observer != nullptr ? *observer : null_observer;
+    if (is_postgres_url(url)) return postgres::open_postgres_engine(url, options, target);
+    return sqlite::open_sqlite_engine(sqlite_path(url), options, target);
 }
 
 std::string sqlite_version() {

@@ -24,7 +24,6 @@ struct commit_hooks {
     std::function<void(std::int64_t events)> trimmed;
     std::function<void(const postgres_fault&)> failed;
     std::function<void()> request_poll;
-    std::function<bool()> has_current_functions; // See restore_detector.
 };
 
 } // namespace streamld::store::postgres

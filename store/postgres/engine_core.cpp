@@ -24,8 +24,8 @@ pool_limits pool_limits_for(const postgres_options& options) {
 
 } // namespace
 
-engine_core::engine_core(const dsn& where, const open_options& chosen, store_observer* given)
-    : where_(where), observer(given != nullptr ? *given : nobody_), options(chosen),
+engine_core::engine_core(const dsn& where, const open_options& chosen, store_observer& given)
+    : where_(where), observer(given), options(chosen),
       connections(loop.executor(), where_, pool_limits_for(options.postgres)),
       appends(loop, connections, options, incidents, make_hooks(true)),
       captures(
@@ -110,7 +110,6 @@ commit_hooks engine_core::make_hooks(bool is_in_order) {
         connections.renew_after(fault);
     };
     made.request_poll = [this] { polls.request_poll(); };
-    made.has_current_functions = [this] { return restores.has_current_functions(); };
     return made;
 }
 

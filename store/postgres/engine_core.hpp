@@ -3,7 +3,6 @@
 // background work. It connects those parts, and starts and stops them. The members are declared in
 // the order of their dependencies. Functions run on the loop unless they say otherwise.
 
-#include "store/backend/silent_observer.hpp"
 #include "store/common/closer.hpp"
 #include "store/postgres/admin/health_checks.hpp"
 #include "store/postgres/append/appender.hpp"
@@ -19,7 +18,7 @@ namespace streamld::store::postgres {
 
 class engine_core {
 public:
-    engine_core(const dsn& where, const open_options& chosen, store_observer* given);
+    engine_core(const dsn& where, const open_options& chosen, store_observer& given);
 
     /// Finishes the accepted work, and then ends the background work. Any other thread; it blocks.
     void stop();
@@ -45,7 +44,6 @@ private:
     boost::asio::awaitable<void> monitor();
     boost::asio::awaitable<void> measure_size(deadline_t until);
 
-    silent_observer nobody_;
     const dsn where_;
 
 public:

@@ -1,6 +1,5 @@
 #include "store/postgres/epochs.hpp"
 
-#include "store/backend/silent_observer.hpp"
 #include "store/common/epoch.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 #include "store/postgres/sql_files.hpp"
@@ -26,8 +25,7 @@ query renew_positions() {
 } // namespace
 
 std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds patience) {
-    silent_observer nobody;
-    blocking_connection db(dsn::parse(url), patience, nobody);
+    blocking_connection db(dsn::parse(url), patience, null_observer);
     db.ask(begin_sql);
     db.run_script(lock_epochs);
     // A restore does not migrate, and format 1 lacks the table.
@@ -41,8 +39,7 @@ std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds pati
 }
 
 void keep_epochs(const std::string& url, std::chrono::milliseconds patience) {
-    silent_observer nobody;
-    blocking_connection db(dsn::parse(url), patience, nobody);
+    blocking_connection db(dsn::parse(url), patience, null_observer);
     db.ask(pipeline_of(
         begin_sql,
         write_restore_marker_sql,

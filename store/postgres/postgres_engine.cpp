@@ -1,6 +1,5 @@
 #include "store/postgres/postgres_engine.hpp"
 
-#include "store/backend/rule_store.hpp"
 #include "store/common/json_text.hpp"
 #include "store/common/refusals.hpp"
 #include "store/common/validation.hpp"
@@ -108,19 +107,11 @@ public:
         );
     }
 
-    awaitable<found_moments> find_moments(
-        std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
+    awaitable<std::vector<found_moments>> find_moments(
+        std::vector<std::string> streams, std::vector<std::int64_t> moments, deadline_t deadline
     ) override {
         return lane_.run_read<&postgres::find_moments>(
-            deadline, std::move(stream), std::move(moments)
-        );
-    }
-
-    awaitable<std::vector<found_moments>> find_moment_in_each(
-        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
-    ) override {
-        return lane_.run_read<&postgres::find_moments_in_each>(
-            deadline, std::move(streams), std::vector<std::int64_t>(1, moment)
+            deadline, std::move(streams), std::move(moments)
         );
     }
 
@@ -395,7 +386,7 @@ std::string fault_of_url(const std::string& url) {
 }
 
 std::unique_ptr<backend> open_postgres_engine(
-    const std::string& url, const open_options& options, store_observer* observer
+    const std::string& url, const open_options& options, store_observer& observer
 ) {
     const dsn where = dsn::parse(url);
     // Connections to different standbys would see different states.
@@ -404,10 +395,9 @@ std::unique_ptr<backend> open_postgres_engine(
             errc::foreign,
             "--read-only requires a database URL with a single host; run one gateway per standby"
         );
-    silent_observer nobody;
-    store_observer& audience = observer != nullptr ? *observer : nobody;
-    std::string secret = prepare_database(where, options, audience, [&](blocking_connection& db) {
-        report_captures(db, audience);
+    std::string secret = prepare_database(where, options, observer, [&](blocking_connection& db) {
+        if (!has_functions(db)) throw db.refusal(errc::foreign, outdated_functions_message);
+        report_captures(db, observer);
     });
     return std::make_unique<postgres_engine>(
         std::make_shared<engine_core>(where, options, observer),

@@ -17,6 +17,6 @@ namespace streamld::store::postgres {
 [[nodiscard]] std::string fault_of_url(const std::string& url);
 
 [[nodiscard]] std::unique_ptr<backend>
-open_postgres_engine(const std::string& url, const open_options& options, store_observer* observer);
+open_postgres_engine(const std::string& url, const open_options& options, store_observer& observer);
 
 } // namespace streamld::store::postgres

@@ -21,7 +21,7 @@ schema_rules to_schema_rules(const result& rows) {
 }
 
 /// The first parameters are the stream and the prefix. The statement must call its function in
-/// FROM, or reject_format_1() in the schema takes it for that of an old gateway.
+/// FROM; see 006_drop_support_for_old_gateways.sql.
 query query_about(const retention_scope& scope, std::string sql) {
     const std::optional<std::string_view> name = scope.name;
     return query(
@@ -32,14 +32,13 @@ query query_about(const retention_scope& scope, std::string sql) {
 } // namespace
 
 query set_rule_query(const retention_rule& rule) {
-    // The function lacks close_after until the owner of the schema has applied update_sql().
-    std::string sql =
-        "SELECT FROM streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11";
-    sql += rule.close_after ? ", close_after => $12)" : ")";
-    query call = query_about(rule.scope, std::move(sql));
+    query call = query_about(
+        rule.scope,
+        "SELECT FROM streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)"
+    );
     call.bind(rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at);
     call.bind(rule.guard_consumers, rule.keep_latest, rule.keep_from_snapshot, rule.tombstone_age);
-    if (rule.close_after) call.bind(rule.close_after);
+    call.bind(rule.close_after);
     return call;
 }
 

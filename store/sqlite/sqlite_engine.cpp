@@ -1,8 +1,5 @@
 #include "store/sqlite/sqlite_engine.hpp"
 
-#include "store/backend/rule_store.hpp"
-#include "store/backend/silent_observer.hpp"
-#include "store/backend/store_health.hpp"
 #include "store/common/closer.hpp"
 #include "store/common/validation.hpp"
 #include "store/sqlite/append/consumer_offsets.hpp"
@@ -55,9 +52,8 @@ auto call_operation(Owner& owner, const Arguments&... arguments) {
 // The members' order is the order of construction; close() ends them the other way round.
 class sqlite_engine final : public backend {
 public:
-    sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
-        : observer_(observer != nullptr ? *observer : nobody_),
-          settings_(prepare_database(path, options)), files_(settings_),
+    sqlite_engine(const std::string& path, const open_options& options, store_observer& observer)
+        : observer_(observer), settings_(prepare_database(path, options)), files_(settings_),
           space_(settings_.path, incidents_), marker_(services_, options.checks_restore_marker),
           watcher_(services_, options.poll_interval),
           checkpointer_(settings_, options.wal_bytes_max, incidents_, files_, space_),
@@ -96,16 +92,10 @@ public:
         );
     }
 
-    awaitable<found_moments> find_moments(
-        std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
+    awaitable<std::vector<found_moments>> find_moments(
+        std::vector<std::string> streams, std::vector<std::int64_t> moments, deadline_t deadline
     ) override {
-        return run_read<&reader::find_moments>(deadline, std::move(stream), std::move(moments));
-    }
-
-    awaitable<std::vector<found_moments>> find_moment_in_each(
-        std::vector<std::string> streams, std::int64_t moment, deadline_t deadline
-    ) override {
-        return run_read<&reader::find_moment_in_each>(deadline, std::move(streams), moment);
+        return run_read<&reader::find_moments>(deadline, std::move(streams), std::move(moments));
     }
 
     awaitable<std::vector<stream_info>> streams(
@@ -355,8 +345,7 @@ public:
                      request = std::move(request)](write_transaction& transaction) {
             return amend_stream(transaction, publish, request);
         };
-        stream_info amended = co_await writer_.run(std::move(work), deadline, events, bytes);
-        co_return amended;
+        co_return co_await writer_.run(std::move(work), deadline, events, bytes);
     }
 
     awaitable<void>
@@ -481,7 +470,6 @@ private:
         files_.release();
     }
 
-    silent_observer nobody_;
     store_observer& observer_;
     const database_settings settings_;
     incident_list incidents_{observer_};
@@ -500,7 +488,7 @@ private:
 } // namespace
 
 std::unique_ptr<backend>
-open_sqlite_engine(const std::string& path, const open_options& options, store_observer* observer) {
+open_sqlite_engine(const std::string& path, const open_options& options, store_observer& observer) {
     return std::make_unique<sqlite_engine>(path, options, observer);
 }
 

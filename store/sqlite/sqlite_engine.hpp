@@ -12,7 +12,7 @@
 namespace streamld::store::sqlite {
 
 [[nodiscard]] std::unique_ptr<backend>
-open_sqlite_engine(const std::string& path, const open_options& options, store_observer* observer);
+open_sqlite_engine(const std::string& path, const open_options& options, store_observer& observer);
 
 [[nodiscard]] std::string library_version();
 

@@ -252,8 +252,7 @@ CONTRACT_CASE(every_look_at_a_closed_stream_says_so) {
             store.locate("a", kind, 1, kind == streamld::store::start_kind::last ? "k" : "", "c")
                 .info.bounds.is_closed
         );
-    const auto found =
-        store.loop.await(store.engine().find_moments("a", std::vector<std::int64_t>{0}, in_time()));
+    const auto found = store.loop.await(store.engine().find_moments({"a"}, {0}, in_time())).at(0);
     BOOST_TEST(found.bounds.is_closed);
     const auto listed = store.loop.await(store.engine().streams("", "", 10, in_time()));
     BOOST_REQUIRE(listed.size() == 2U);

@@ -44,6 +44,25 @@ BOOST_DATA_TEST_CASE(deletion_ends_a_subscription_and_a_new_one_goes_on, engines
     with_store(tried, delete_under_a_subscription);
 }
 
+static awaitable<void> search_a_deleted_stream(event_store& store) {
+    auto stream = store.stream_named("a");
+    const auto of_missing = co_await stream.first_since(0);
+    BOOST_TEST(of_missing == 1);
+    co_await stream.publish("1");
+    co_await stream.publish("2");
+    const auto of_existing = co_await stream.first_since(0);
+    BOOST_TEST(of_existing == 1);
+
+    co_await stream.remove(2);
+
+    const auto of_deleted = co_await stream.first_since(0);
+    BOOST_TEST(of_deleted == 3);
+}
+
+BOOST_DATA_TEST_CASE(first_event_since_a_time_follows_a_deletion, engines(), tried) {
+    with_store(tried, search_a_deleted_stream);
+}
+
 static awaitable<void> follow_from_latest(event_store& store) {
     auto stream = store.stream_named("a");
     streamld::store::append_request batch;

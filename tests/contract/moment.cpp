@@ -51,7 +51,8 @@ struct dated_stream {
     }
 
     found_moments find(moments wanted) {
-        return store.loop.await(store.engine().find_moments("a", std::move(wanted), in_time()));
+        return store.loop.await(store.engine().find_moments({"a"}, std::move(wanted), in_time()))
+            .at(0);
     }
 
     std::unique_ptr<streamld::tests::test_storage> storage;
@@ -122,7 +123,8 @@ BOOST_DATA_TEST_CASE(clock_that_was_set_back_misleads_nobody_far, engines(), eng
 
 CONTRACT_CASE(stream_that_does_not_exist_has_no_moments) {
     const auto ask = [&](moments wanted) {
-        return store.loop.await(store.engine().find_moments("a", std::move(wanted), in_time()));
+        return store.loop.await(store.engine().find_moments({"a"}, std::move(wanted), in_time()))
+            .at(0);
     };
 
     BOOST_TEST(!ask({1}).bounds.exists);
@@ -137,7 +139,7 @@ BOOST_DATA_TEST_CASE(moment_is_found_in_each_of_several_streams, engines(), engi
     stream.store.trim("b", 1);
     const auto ask = [&](std::vector<std::string> names) {
         auto& log = stream.store.engine();
-        return stream.store.loop.await(log.find_moment_in_each(std::move(names), 2500, in_time()));
+        return stream.store.loop.await(log.find_moments(std::move(names), {2500}, in_time()));
     };
 
     const auto found = ask({"b", "missing", "a"});

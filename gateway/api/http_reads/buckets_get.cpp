@@ -119,8 +119,8 @@ boost::asio::awaitable<opened_read> open_period(exchange& request, const sample_
     // The journal has no index of times, so only the range of a stream can end early.
     if (!query.time_field && !range.pattern && query.period.until_ms < present_moment()) {
         const std::vector<std::int64_t> end(1, std::max<std::int64_t>(query.period.until_ms, 0));
-        const auto found =
-            co_await request.read(&store::log_reader::find_moments, range.stream, end);
+        const std::vector names(1, range.stream);
+        const auto found = (co_await request.read(&store::log_reader::find_moments, names, end))[0];
         if (found.bounds.exists && found.offsets.front() <= found.bounds.head) {
             range.through = found.offsets.front() - 1;
             range.epoch = found.bounds.epoch;

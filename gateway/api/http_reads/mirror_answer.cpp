@@ -36,7 +36,6 @@ boost::asio::awaitable<void> await_copied(exchange& request, const mirror::quest
 
 /// The stale streams that the mirror requests and may read.
 std::vector<std::string> find_stale(const exchange& request, const mirror::question& asked) {
-    if (!asked.known_stale) return {};
     std::vector<std::string> stale = request.shard.hub.stale.copies(asked.patterns);
     for (const store::capture_status& capture : *request.shard.hub.stale.captures())
         if (capture.is_stale())
@@ -82,7 +81,7 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
         slot.reset();
         given.upstream = before;
         auto stale = find_stale(request, asked);
-        const bool has_other_stale = mirror::stale_digest(stale) != asked.known_stale.value_or("");
+        const bool has_other_stale = mirror::stale_digest(stale) != asked.known_stale;
         given.is_stale_unchanged = !has_other_stale && !stale.empty();
         if (has_other_stale) given.stale = std::move(stale);
         if (const auto& token = request.rights.allowed())

@@ -85,7 +85,7 @@ std::string live_readers::entry::to_json(const auth::grant* asker) const {
     json_object object(text);
 
     object.number("id", static_cast<std::int64_t>(number_)).text("transport", name_of(who_.by));
-    object.text("stream", reader_.name()); // Also for a pattern, because older clients expect it.
+    object.text("stream", reader_.name()); // Also for a pattern, as the manual says.
     if (reader_.is_pattern()) object.text("match", reader_.name());
     object.number("cursor", reader_.place().cursor).number("lag", reader_.lag());
     object.number("since", since_).text("client", who_.address);

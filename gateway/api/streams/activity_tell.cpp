@@ -77,8 +77,9 @@ std::string counts_between(const std::vector<store::offset_t>& firsts) {
 
 answer_t tell_activity(exchange& request) {
     const activity_span asked = read_span(request.query);
+    const std::vector names(1, request.names[0]);
     const auto found =
-        co_await request.read(&store::log_reader::find_moments, request.names[0], asked.borders());
+        (co_await request.read(&store::log_reader::find_moments, names, asked.borders()))[0];
     if (!found.bounds.exists)
         throw problem(
             kind::unknown_stream,

@@ -81,7 +81,7 @@ std::optional<new_rule> read_new_rule(const invocation& call) {
         throw usage_error("--guard-consumers and --even-unhandled cannot be combined");
     if (call.has("guard-consumers") && !has_limit)
         throw usage_error("--guard-consumers requires a limit, such as --count 1000");
-    if (has_limit) limits["guardConsumers"] = true; // Gateways of earlier releases need this.
+    if (has_limit) limits["guardConsumers"] = true; // A gateway of 0.4.0 needs this.
     for (const auto& flag : retention::rule_flags) {
         const std::string option(flag.word);
         if (!call.has(option)) continue;

@@ -52,9 +52,7 @@ void adopt_position(journal_position& position, const journal_position& head);
 
 /// `<epoch>-<entry>`, with `.<sequence>` inside an entry, and with `~<began>` while that lies
 /// ahead. `_<since>` can follow that. A place in a table ends with `~~<stream in base64url>`.
-/// There,
-/// `~0` stands for allows_lost_rows, because a gateway of an earlier release accepts and ignores
-/// it.
+/// There, `~0` stands for allows_lost_rows.
 [[nodiscard]] std::string position_text(const journal_position& position);
 
 /// That form, or `0` for the beginning.

@@ -90,8 +90,9 @@ struct moment_search {
         timer.check();
         std::vector<std::string> names(streams.size());
         std::ranges::transform(streams, names.begin(), &store::stream_info::stream);
-        const auto found =
-            co_await log.find_moment_in_each(std::move(names), moment, read_deadline(limits));
+        const auto found = co_await log.find_moments(
+            std::move(names), std::vector(1, moment), read_deadline(limits)
+        );
         entry_request search{.end = wanted.from, .is_near = has_searched};
         for (std::size_t i = 0; i < streams.size(); ++i) {
             if (!found[i].bounds.exists) continue;

@@ -39,7 +39,7 @@ public:
 
         [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
-        /// Counts the bytes even if there is no room for them.
+        /// Counts the bytes even if they exceed the allowance.
         void resize(std::size_t bytes) noexcept;
 
         /// Owns `content` for `lifetime`, so that a reader that stalls does not keep it.
@@ -68,10 +68,10 @@ public:
     [[nodiscard]] std::size_t free_bytes(history_use use) const;
 
     /// Returns a share for a whole page that a page_buffer will divide. It is null if the reader
-    /// does not need one, or if there is no room.
+    /// does not need one, or if the allowance is used up.
     [[nodiscard]] std::unique_ptr<share> reserve_page(read_scale wanted);
 
-    /// Returns a share that owns such a page for two seconds. It is null if there is no room.
+    /// Returns a share that owns such a page for two seconds, or null if the allowance is used up.
     [[nodiscard]] std::unique_ptr<share> hold_page(std::shared_ptr<void> page, std::size_t bytes);
 
     void expire(clock::time_point now) noexcept;

@@ -1,6 +1,5 @@
 #include "store/postgres/admin/carrier.hpp"
 
-#include "store/backend/silent_observer.hpp"
 #include "store/common/expiry_batch.hpp"
 #include "store/common/refusals.hpp"
 #include "store/options.hpp"
@@ -411,10 +410,9 @@ private:
 
 std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
     if (use == carrier_use::writing) {
-        silent_observer observer;
         open_options options;
         options.may_migrate = false;
-        prepare_database(dsn::parse(url), options, observer);
+        prepare_database(dsn::parse(url), options, null_observer);
     }
     return std::make_unique<postgres_carrier>(url, use);
 }

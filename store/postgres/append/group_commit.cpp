@@ -66,7 +66,7 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
     std::vector<query> pipeline = pipeline_of(begin_sql);
     if (wait.count() > 0) {
         std::ranges::move(awaited_append_queries(group, wait), std::back_inserter(pipeline));
-    } else if (auto single = hooks_.has_current_functions() ? append_one_query(group) : std::nullopt) {
+    } else if (auto single = append_one_query(group)) {
         pipeline.push_back(std::move(*single));
     } else {
         query& append = pipeline.emplace_back(append_query(group, wait));

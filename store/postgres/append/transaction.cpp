@@ -50,7 +50,7 @@ public:
         auto opening = pipeline_of(
             begin_sql,
             time_limits::restore_defaults(db_->server_version()),
-            "SET LOCAL streamld.format = 2" // See reject_format_1().
+            "SET LOCAL streamld.format = 2" // See 006_drop_support_for_old_gateways.sql.
         );
         co_await step(std::move(opening), "ROLLBACK");
         co_return nothing{};
@@ -219,16 +219,14 @@ public:
         auto step =
             [own = own_, stream = std::move(stream), consumer = std::move(consumer), offset](
             ) mutable { return own->save_offset(std::move(stream), std::move(consumer), offset); };
-        const auto outcome = co_await own_->loop().run<save_outcome>(std::move(step));
-        co_return outcome;
+        co_return co_await own_->loop().run<save_outcome>(std::move(step));
     }
 
     awaitable<std::vector<sql_row>>
     execute(std::string sql, std::vector<sql_value> parameters) override {
         auto step = [own = own_, sql = std::move(sql), parameters = std::move(parameters)](
                     ) mutable { return own->execute(std::move(sql), std::move(parameters)); };
-        auto rows = co_await own_->loop().run<std::vector<sql_row>>(std::move(step));
-        co_return rows;
+        co_return co_await own_->loop().run<std::vector<sql_row>>(std::move(step));
     }
 
     awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {

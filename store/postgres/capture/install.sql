@@ -78,18 +78,6 @@ BEGIN
 END
 $$;
 
--- The script of a legacy capture replaces the trigger function with one that needs a row trigger.
-CREATE OR REPLACE FUNCTION streamld.capture_use_row_trigger()
-RETURNS trigger
-LANGUAGE plpgsql
-AS $$
-BEGIN
-    PERFORM streamld.capture_set_triggers(NEW.table_name::regclass, NEW.name, true, false);
-    UPDATE streamld.capture_record SET selection = NEW.selection, columns = NULL, fingerprint = NULL WHERE stream = NEW.stream;
-    RETURN NULL;
-END
-$$;
-
 -- Does a capture take over the streams of the remembered capture p_earlier?
 CREATE OR REPLACE FUNCTION streamld.capture_supersedes(p_stream text, p_is_template boolean, p_earlier text)
 RETURNS boolean
@@ -134,10 +122,6 @@ BEGIN
     IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'protect_conditions') THEN
         CREATE TRIGGER protect_conditions BEFORE INSERT ON streamld.capture
         FOR EACH ROW EXECUTE FUNCTION streamld.capture_protect_conditions();
-    END IF;
-    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'use_row_trigger') THEN
-        CREATE TRIGGER use_row_trigger AFTER INSERT ON streamld.capture
-        FOR EACH ROW WHEN (NEW.definition <> '') EXECUTE FUNCTION streamld.capture_use_row_trigger();
     END IF;
 END
 $$;

@@ -19,12 +19,14 @@ constexpr std::chrono::milliseconds command_connect_timeout{10'000};
 capture_session::capture_session(const std::string& url, const capture_options& options)
     : where_(dsn::parse(url)), options_(options),
       db_(open_setup_session(
-          where_, options.is_gateway ? blocking_lock_timeout : command_connect_timeout, nobody_
+          where_,
+          options.is_gateway ? blocking_lock_timeout : command_connect_timeout,
+          null_observer
       )) {}
 
 void capture_session::prepare_store() {
     if (is_schema_only(db_)) complete_schema_only(db_);
-    if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
+    if (read_format(db_) == 0) prepare_database(where_, {}, null_observer);
 }
 
 void capture_session::change_schema(const std::function<void()>& work) {

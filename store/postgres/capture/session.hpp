@@ -3,7 +3,6 @@
 // writers queue behind a request for a lock on their table, so no transaction waits long for one.
 // Blocking; one thread.
 
-#include "store/backend/silent_observer.hpp"
 #include "store/capture/database.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 
@@ -43,7 +42,6 @@ private:
     bool try_commit(const std::function<void()>& work);
     [[noreturn]] void throw_locked() const;
 
-    silent_observer nobody_;
     dsn where_;
     capture_options options_;
     blocking_connection db_;

@@ -79,12 +79,6 @@ postgres_fault stalled_login() {
 }
 
 postgres_fault fault_of(std::string sqlstate, std::string message) {
-    // The SQLSTATE does not say which argument is unknown. Its name is the same in all languages.
-    if (sqlstate == "42883" && message.find("close_after =>") != std::string::npos) {
-        constexpr const char* advice = "the store cannot save closeAfter in a retention rule until "
-                                       "the owner of the schema runs `streamld migrate STORE`";
-        return {error(errc::unavailable, advice), std::move(sqlstate), std::move(message)};
-    }
     const failure_cause cause = cause_of(sqlstate);
     return {cause, std::move(sqlstate), std::move(message)};
 }

@@ -138,6 +138,22 @@ read_with_unplaced(connection& db, journal_request request, query select, deadli
     co_return page;
 }
 
+query page_query(const journal_request& request) {
+    // The server takes only UTF-8, and no name begins with a control character either.
+    query select(
+        query_file("read/read_journal", is_long(request) ? ":is_long" : ""),
+        request.after,
+        is_plain_utf8(request.prefix) ? request.prefix : "\n",
+        std::min(request.entries_max, journal_rows_max),
+        valid_names(request.wanted_streams),
+        valid_names(request.wanted_prefixes),
+        request.wants_deletions
+    );
+    if (is_long(request)) select.bind(std::min(request.entries_max, scanned_rows_max));
+    select.allow_prepare();
+    return select;
+}
+
 } // namespace
 
 awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
@@ -146,28 +162,6 @@ awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline
     const auto placed = rows.one<std::int64_t>();
     if (placed < 0) co_return placing::hindered;
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;
-}
-
-query journal_reader::page_query(const journal_request& request) const {
-    const bool is_current = restores_.has_current_functions();
-    const auto parts = std::string(is_current ? ":has_current_functions " : "") +
-                       (is_long(request) ? ":is_long" : "");
-    // The server takes only UTF-8, and no name begins with a control character either.
-    query select(
-        query_file("read/read_journal", parts),
-        request.after,
-        is_plain_utf8(request.prefix) ? request.prefix : "\n",
-        std::min(request.entries_max, journal_rows_max)
-    );
-    if (is_current || is_long(request))
-        select.bind(
-            valid_names(request.wanted_streams),
-            valid_names(request.wanted_prefixes),
-            request.wants_deletions
-        );
-    if (is_long(request)) select.bind(std::min(request.entries_max, scanned_rows_max));
-    select.allow_prepare();
-    return select;
 }
 
 awaitable<journal_page>
@@ -198,8 +192,7 @@ journal_reader::read(caller_lane& lane, journal_request request, deadline_t dead
 awaitable<journal_page>
 journal_reader::follow(caller_lane& lane, journal_request request, deadline_t deadline) {
     result rows;
-    const bool can_follow = standby_ == nullptr && restores_.has_current_functions();
-    if (can_follow && request.prefix.empty() && request.entries_max > 0) {
+    if (standby_ == nullptr && request.prefix.empty() && request.entries_max > 0) {
         const std::size_t limit = std::min(request.entries_max, journal_rows_max);
         query call(
             "SELECT * FROM streamld.follow_journal($1, $2, $3)",

@@ -35,7 +35,6 @@ public:
     follow(caller_lane& lane, journal_request request, deadline_t deadline);
 
 private:
-    [[nodiscard]] query page_query(const journal_request& request) const;
     boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
 
     restore_detector& restores_;

@@ -48,11 +48,7 @@ SELECT place, kind, stream, epoch, after, through,
     CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END,
     packed
 FROM (
-\if :has_current_functions
     SELECT *, NULL::bytea AS packed FROM streamld.read_entries($1, $2, $3, $4, $5, $6)
-\else
-    SELECT *, NULL::bytea AS packed FROM streamld.read_journal($1, $2, $3)
-\endif
 \if :is_long
     WHERE NOT (TABLE sample)
     UNION ALL

@@ -63,9 +63,10 @@ awaitable<position> locate_start(
 ) {
     std::optional<offset_t> found;
     if (start.kind == start_kind::moment) {
-        std::vector<std::int64_t> moments(1, start.value);
-        const found_moments first = co_await find_moments(db, stream, std::move(moments), deadline);
-        if (!first.offsets.empty()) found = first.offsets.front();
+        const auto first = co_await find_moments(
+            db, std::vector(1, stream), std::vector(1, start.value), deadline
+        );
+        if (first[0].bounds.exists) found = first[0].offsets.front();
     }
     const result rows = co_await ask(db, start_query(stream, start, key), deadline);
     using start_row = std::pair<stream_row, std::optional<offset_t>>;
@@ -78,19 +79,7 @@ awaitable<position> locate_start(
     co_return located;
 }
 
-awaitable<found_moments> find_moments(
-    connection& db, std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
-) {
-    std::vector<std::string> streams(1, stream);
-    auto each = co_await find_moments_in_each(db, std::move(streams), std::move(moments), deadline);
-    found_moments& found = each.front();
-    const bounds_row missing;
-    if (!found.bounds.exists)
-        found.bounds = co_await bounds_or_deletion(db, missing, stream, deadline);
-    co_return std::move(found);
-}
-
-awaitable<std::vector<found_moments>> find_moments_in_each(
+awaitable<std::vector<found_moments>> find_moments(
     connection& db,
     std::vector<std::string> streams,
     std::vector<std::int64_t> moments,

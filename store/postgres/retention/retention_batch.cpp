@@ -34,13 +34,6 @@ constexpr const char* trim = R"(
 SELECT place - 1, removed, horizon
 FROM streamld.trim_streams(current_setting('streamld.locked_ids')::bigint[], $3, $4, $5, $6))";
 
-// The same for a store that lacks the current functions.
-constexpr const char* trim_each = R"(
-SELECT a.place - 1, t.removed, t.horizon
-FROM (SELECT * FROM action WHERE through IS NOT NULL OFFSET 0) AS a
-CROSS JOIN streamld.trim_stream(a.name, a.through, false, a.has_guard, NULL, a.keep_latest, a.tombstone_age) AS t
-WHERE t.status = 0)";
-
 constexpr const char* remove = R"(
 SELECT a.place - 1, r.head - r.horizon, r.id
 FROM (SELECT * FROM action WHERE deletes OFFSET 0) AS a
@@ -142,11 +135,7 @@ begin_batch(const std::vector<retention_action>& actions, lock_policy locks, dea
     return {std::move(statements), skipped};
 }
 
-void add_changes(
-    batch_pipeline& pipeline,
-    const std::vector<retention_action>& actions,
-    bool has_current_functions
-) {
+void add_changes(batch_pipeline& pipeline, const std::vector<retention_action>& actions) {
     const auto columns = action_columns(actions);
     const auto add = [&](const std::string& sql) {
         pipeline.statements.emplace_back(retention_sql::with_actions + sql, columns);
@@ -170,8 +159,7 @@ void add_changes(
         for (const retention_action& action : actions)
             trims.add_row(trimmed_through(action), action.trim && action.trim->keep_latest);
         pipeline.statements.push_back(superseded_expiries_query(trims));
-        pipeline.trimmed =
-            add(has_current_functions ? retention_sql::trim : retention_sql::trim_each);
+        pipeline.trimmed = add(retention_sql::trim);
     }
     if (has_any(&retention_action::deletes)) pipeline.deleted = add(retention_sql::remove);
 }
@@ -265,7 +253,7 @@ awaitable<std::vector<retention_result>> apply_retention(
     deadline_t deadline
 ) {
     batch_pipeline pipeline = begin_batch(actions, locks, deadline);
-    add_changes(pipeline, actions, hooks.has_current_functions());
+    add_changes(pipeline, actions);
     pipeline.statements.emplace_back("COMMIT");
     for (query& statement : pipeline.statements)
         statement.allow_prepare();

@@ -1,7 +1,6 @@
 #include "store/postgres/schema/migrate.hpp"
 
 #include "store/backend/backend.hpp"
-#include "store/backend/silent_observer.hpp"
 #include "store/postgres/schema/schema.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
 #include "store/postgres/sql_files.hpp"
@@ -9,7 +8,6 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include <charconv>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -20,8 +18,8 @@ namespace streamld::store::postgres {
 namespace {
 
 // A gateway of format 1 holds no lock that would identify it. Its sessions always have an
-// application name, but the user can choose it, and a pooler can hide it. A session therefore
-// counts if it has a gateway's privileges, unless it is visibly psql or an unnamed application.
+// application name, but the user can choose it, and a pooler can hide it. With $1, a session
+// therefore counts if it has a gateway's privileges, unless it is visibly psql or has no name.
 constexpr const char* find_possible_gateway = R"(
 SELECT format('process %s, user %s, application "%s"', pid, usename, application_name)
 FROM pg_stat_activity
@@ -29,7 +27,7 @@ WHERE datname = current_database() AND pid <> pg_backend_pid() AND usesysid IS N
     AND coalesce(backend_type, 'client backend') = 'client backend'
     AND application_name NOT IN ('streamld setup', 'psql')
     AND (application_name IN ('streamld', 'streamld listen')
-        OR (application_name <> '' OR backend_type IS NULL
+        OR $1 AND (application_name <> '' OR backend_type IS NULL
                 OR query ~ 'streamld[.](gateway_|stream_head|meta|retention_rule|schema_rule)|LISTEN streamld')
             AND EXISTS (
                 SELECT 1
@@ -66,19 +64,21 @@ error migration_required(const blocking_connection& db, const std::string& reaso
     return db.refusal(
         errc::foreign,
         "the store has format 1" + reason +
-            ". Stop all older gateways, make a backup, and run `streamld migrate STORE` as the "
+            ". Stop all gateways, make a backup, and run `streamld migrate STORE` as the "
             "owner of the schema"
     );
 }
 
-void require_no_other_gateway(blocking_connection& db) {
-    if (read_backend_pid(db) != db.raw().backend_pid())
+/// Without `is_automatic`, the operator has vouched for all sessions that are not clearly gateways.
+void require_no_other_gateway(blocking_connection& db, bool is_automatic) {
+    if (is_automatic && read_backend_pid(db) != db.raw().backend_pid())
         throw migration_required(db, ", and the connection pooler may hide other gateways");
     // The sessions of a gateway that has just stopped can take a moment to end.
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(2);
     for (;;) {
         db.run_script("SELECT pg_stat_clear_snapshot()");
-        const std::string session = db.ask(find_possible_gateway).first<std::string>().value_or("");
+        const std::string session =
+            db.ask(find_possible_gateway, is_automatic).first<std::string>().value_or("");
         if (session.empty()) return;
         if (std::chrono::steady_clock::now() >= until)
             throw migration_required(db, ", and another gateway may be using it (" + session + ")");
@@ -105,7 +105,7 @@ void require_free_space(blocking_connection& db) {
 }
 
 /// After a failure the caller closes the session, which rolls the transaction back.
-void run_migration(blocking_connection& db, const job_watch& watch, bool must_be_unused) {
+void run_migration(blocking_connection& db, const job_watch& watch, bool is_automatic) {
     if (is_read_only_session(db))
         throw migration_required(db, ", and the server is read-only at the moment");
     if (!db.ask(owns_tables).one<bool>())
@@ -128,39 +128,29 @@ void run_migration(blocking_connection& db, const job_watch& watch, bool must_be
     });
     if (read_format(db) < current_format) {
         require_free_space(db);
-        if (must_be_unused) require_no_other_gateway(db);
+        // An old dump that was restored under current gateways has left their functions in place.
+        if (is_automatic || !has_functions(db)) require_no_other_gateway(db, is_automatic);
         db.run_script(migration_sql(), report_notice);
     }
     db.run_script("COMMIT");
 }
 
-bool lacks_update(blocking_connection& db) {
-    return read_revision(db) < current_revision();
-}
-
 void update_if_outdated(blocking_connection& db) {
-    if (lacks_update(db)) db.run_script(begin_schema_change + update_sql() + "COMMIT");
+    if (read_revision(db) < current_revision())
+        db.run_script(begin_schema_change + update_sql() + "COMMIT");
 }
 
 } // namespace
 
 schema_state schema_state_of(const std::string& url) {
-    silent_observer nobody;
-    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
-    schema_state state{.version = read_format(db)};
-    if (state.version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
-    const std::string count =
-        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'additions'")
-            .first<std::string>()
-            .value_or("");
-    std::from_chars(count.data(), count.data() + count.size(), state.additions);
-    state.lacks_update = lacks_update(db);
-    return state;
+    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, null_observer);
+    const int version = read_format(db);
+    if (version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
+    return {.version = version, .lacks_update = read_revision(db) < current_revision()};
 }
 
 void migrate_store(const std::string& url, const job_watch& watch) {
-    silent_observer nobody;
-    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
+    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, null_observer);
     if (read_format(db) < current_format) run_migration(db, watch, false);
     update_if_outdated(db);
     repair_sequences(db);
@@ -185,7 +175,7 @@ void update_if_permitted(blocking_connection& db, store_observer& observer) {
     } catch (const error& failure) {
         db.run_script("ROLLBACK");
         observer.warning(
-            "the store has the SQL functions of an earlier version, which are slower and can lack "
+            "the store has the SQL functions of an earlier version, which can lack "
             "corrections, until the owner of the schema runs `streamld migrate STORE` (" +
             failure.detail() + ")"
         );

@@ -15,7 +15,7 @@ class blocking_connection;
 /// Changes nothing. Throws if the database has no store.
 [[nodiscard]] schema_state schema_state_of(const std::string& url);
 
-/// Migrates even if other gateways are using the store.
+/// Gateways can keep running, unless the store has format 1.
 void migrate_store(const std::string& url, const job_watch& watch);
 
 /// Throws errc::foreign instead if `options` forbid it or another gateway might be using the store.
@@ -24,7 +24,7 @@ void migrate_if_unused(blocking_connection& db, const open_options& options);
 /// The migration as one statement, which must follow begin_schema_change.
 [[nodiscard]] std::string migration_sql();
 
-/// Brings the store to the current revision, or warns if it cannot. The store works without it.
+/// Brings the store to the current revision, or warns if it cannot.
 void update_if_permitted(blocking_connection& db, store_observer& observer);
 
 /// That update as one statement, which must follow begin_schema_change.

@@ -1,7 +1,6 @@
 #include "store/postgres/schema/schema.hpp"
 
 #include "store/backend/incident_list.hpp"
-#include "store/backend/silent_observer.hpp"
 #include "store/common/secret.hpp"
 #include "store/postgres/schema/migrate.hpp"
 #include "store/postgres/schema/sequence_repair.hpp"
@@ -33,12 +32,6 @@ BEGIN
 END
 $$;
 )";
-
-const char* const select_revision_sql = R"(
-SELECT coalesce((
-    SELECT substring(description, '^revision ([0-9]+)$')::int
-    FROM pg_description
-    WHERE objoid = 'streamld.meta'::regclass AND classoid = 'pg_class'::regclass AND objsubid = 0), 0))";
 
 namespace {
 
@@ -210,13 +203,19 @@ int current_revision() {
 }
 
 int read_revision(blocking_connection& db) {
-    return db.ask(select_revision_sql).one<int>();
+    constexpr const char* sql = R"(
+        SELECT coalesce(substring(obj_description('streamld.meta'::regclass, 'pg_class'), '^revision ([0-9]+)$')::int, 0))";
+    return db.ask(sql).one<int>();
+}
+
+bool has_functions(blocking_connection& db) {
+    return db.ask(std::string("SELECT ") + has_functions_sql).one<bool>();
 }
 
 bool is_schema_only(blocking_connection& db) {
     // A full dump loads its rows before it creates this trigger, which only format 2 has.
     constexpr const char* find_trigger = R"(
-        SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass('streamld.meta') AND tgname = 'reject_format_1')";
+        SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass('streamld.stream_head') AND tgname = 'queue_sweep')";
     constexpr const char* find_row =
         "SELECT 1 FROM streamld.meta UNION ALL SELECT 1 FROM streamld.stream_identity LIMIT 1";
     return db.ask(find_trigger).rows() > 0 && db.ask(find_row).rows() == 0;
@@ -260,8 +259,7 @@ std::string prepare_database(
 }
 
 void require_openable(const dsn& where, std::chrono::milliseconds patience) {
-    silent_observer nobody;
-    auto db = open_setup_session(where, patience, nobody);
+    auto db = open_setup_session(where, patience, null_observer);
     if (read_format(db) == 0) require_privilege_to_create(db);
 }
 

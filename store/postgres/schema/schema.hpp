@@ -15,8 +15,15 @@ inline constexpr int current_format = 2;
 /// Begins a transaction that holds the lock for schema changes, without the role's time limits.
 extern const char* const begin_schema_change;
 
-/// Returns the revision of the store's functions, or 0.
-extern const char* const select_revision_sql;
+/// A SQL expression that is true if the store has every function that the engine calls, which holds
+/// from revision 4. A restricted gateway cannot update a store of that revision, and must serve it.
+/// The expression does not test the revision itself, because a dump can omit it.
+inline constexpr const char* has_functions_sql = "to_regproc('streamld.read_entries') IS NOT NULL";
+[[nodiscard]] bool has_functions(blocking_connection& db);
+
+inline constexpr const char* outdated_functions_message =
+    "the store has the SQL functions of a version before 0.2.0; run `streamld migrate STORE` as "
+    "the owner of the schema";
 
 /// Connects with an application name that other processes do not take for a running gateway.
 [[nodiscard]] blocking_connection

@@ -14,9 +14,8 @@
 \ir functions/journal.sql
 \ir functions/journal_read.sql
 \ir functions/sweep.sql
-\ir functions/format_1.sql
 
 -- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
 -- logical replication can copy the rows without the functions.
-COMMENT ON TABLE streamld.meta IS 'revision 5';
--- Checksum of this revision: 0558f1223c17
+COMMENT ON TABLE streamld.meta IS 'revision 6';
+-- Checksum of this revision: 6fbbb945fa8c

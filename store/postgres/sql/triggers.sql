@@ -19,14 +19,3 @@ FOR EACH ROW WHEN ((new.horizon > old.horizon OR new.floor > old.floor OR new.pu
     AND (current_query() IS NOT NULL OR current_setting('session_replication_role') <> 'replica'))
 EXECUTE FUNCTION streamld.queue_sweep();
 ALTER TABLE streamld.stream_head ENABLE ALWAYS TRIGGER queue_sweep;
-
-CREATE TRIGGER reject_format_1 BEFORE INSERT ON streamld.meta
-EXECUTE FUNCTION streamld.reject_format_1('_INSERT INTO streamld.meta (key, value)_VALUES (''probe'',%', '%');
-CREATE TRIGGER reject_format_1 BEFORE DELETE ON streamld.consumer
-EXECUTE FUNCTION streamld.reject_format_1('_WITH known AS (%), forgotten AS (%', '%');
-CREATE TRIGGER reject_format_1 BEFORE DELETE ON streamld.event
-EXECUTE FUNCTION streamld.reject_format_1('_WITH next AS (%bytes_before%', '%');
-CREATE TRIGGER reject_format_1 BEFORE INSERT OR DELETE ON streamld.retention_rule
-EXECUTE FUNCTION streamld.reject_format_1('SELECT streamld.%_retention($1, $2%', 'streamld');
-CREATE TRIGGER reject_format_1 BEFORE INSERT OR DELETE ON streamld.schema_rule
-EXECUTE FUNCTION streamld.reject_format_1('SELECT streamld.%_schema($1, $2%', 'streamld');

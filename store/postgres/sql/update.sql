@@ -25,6 +25,9 @@ BEGIN
     IF stored < 4 THEN
 \ir updates/004_archive_deletions.sql
     END IF;
+    IF stored < 6 THEN
+\ir updates/006_drop_support_for_old_gateways.sql
+    END IF;
 
     old_functions := ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace);
     EXECUTE $functions$

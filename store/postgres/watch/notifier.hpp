@@ -14,8 +14,7 @@
 namespace streamld::store::postgres {
 
 /// What a notification says: lines of `<head> <stream>`, or `<head>! <stream>` where it has ended
-/// (which older gateways do not understand, so they look), or "*" (look yourself), or "? <nonce>"
-/// (a listener's ping).
+/// or "*" (look yourself), or "? <nonce>" (a listener's ping).
 struct hint {
     bool is_look = false;
     std::string nonce;

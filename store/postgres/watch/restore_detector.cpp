@@ -7,6 +7,7 @@
 #include "store/postgres/write_transaction.hpp"
 
 #include <algorithm>
+#include <format>
 #include <limits>
 #include <utility>
 
@@ -18,9 +19,6 @@ using boost::asio::awaitable;
 
 // Bounds memory and the comparison. The newest observations are kept.
 constexpr std::size_t observed_streams_max = 16384;
-
-// The last revision that added a function which the engine calls.
-constexpr int newest_function_revision = 4;
 
 // A renewal updates every stream, which can take longer than a poll may.
 constexpr std::chrono::minutes renewal_timeout{2};
@@ -126,20 +124,21 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
 awaitable<restore_detector::database_state>
 restore_detector::read_state(connection& db, deadline_t until) {
     // A separate statement, because the next one fails on some stores in format 1.
-    query select_version(
-        std::string("SELECT value, (") + select_revision_sql +
-        ") FROM streamld.meta WHERE key = 'schema_version'"
-    );
+    query select_version(std::format(
+        "SELECT value, {} FROM streamld.meta WHERE key = 'schema_version'", has_functions_sql
+    ));
     select_version.allow_prepare();
-    const result version = co_await ask(db, std::move(select_version), until);
-    const auto versions = version.first<std::string, int>();
-    has_current_functions_ = versions && std::get<int>(*versions) >= newest_function_revision;
-    if (versions && std::get<std::string>(*versions) != std::to_string(current_format))
-        throw error(
-            errc::foreign,
-            "the store now has format " + std::get<std::string>(*versions) +
-                "; if you have restored an older dump, run `streamld migrate`"
-        );
+    const result row_of_version = co_await ask(db, std::move(select_version), until);
+    if (const auto version = row_of_version.first<std::string, bool>()) {
+        const auto& [format, has_functions] = *version;
+        if (format != std::to_string(current_format))
+            throw error(
+                errc::foreign,
+                "the store now has format " + format +
+                    "; if you have restored an older dump, run `streamld migrate`"
+            );
+        if (!has_functions) throw error(errc::foreign, outdated_functions_message);
+    }
 
     query select(query_file("watch/database_state"));
     select.allow_prepare();

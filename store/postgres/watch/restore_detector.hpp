@@ -76,10 +76,6 @@ public:
     /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.
     void require_no_loss() const;
 
-    /// True if the store's revision has all functions that this program calls, which a restore can
-    /// undo. Otherwise, the engine may call only those that every store in format 2 has.
-    [[nodiscard]] bool has_current_functions() const noexcept { return has_current_functions_; }
-
 private:
     struct observed_head {
         std::pair<offset_t, bool> state; // As in observe().
@@ -142,7 +138,6 @@ private:
     std::optional<restore_cause> awaited_loss_; // Only the primary can resolve it.
     bool awaits_promotion_ = false;
     bool is_renewing_ = false;
-    bool has_current_functions_ = false;
     bool has_warned_ = false;
     bool has_warned_of_marker_ = false;
 };

@@ -8,12 +8,7 @@ namespace streamld::store::sqlite {
 
 schema_state schema_state_of(const std::string& path) {
     const auto db = open_store_to_read(path);
-    const auto additions =
-        db->integer_of("SELECT value FROM streamld_meta WHERE key = 'additions'");
-    return {
-        .version = stored_format(*db),
-        .additions = static_cast<int>(additions),
-        .lacks_update = !outdated_view(*db).empty()};
+    return {.version = stored_format(*db), .lacks_update = !outdated_view(*db).empty()};
 }
 
 void migrate_store(const std::string& path, const job_watch& watch) {

@@ -55,16 +55,14 @@ public:
         auto step = [stream = std::move(stream), consumer = std::move(consumer), offset](
                         write_transaction& tx
                     ) { return save_offset(tx, stream, consumer, offset, {}); };
-        const save_outcome outcome = co_await own_->run(std::move(step));
-        co_return outcome;
+        co_return co_await own_->run(std::move(step));
     }
 
     awaitable<std::vector<sql_row>>
     execute(std::string sql, std::vector<sql_value> parameters) override {
         auto step = [sql = std::move(sql), parameters = std::move(parameters)](write_transaction& tx
                     ) { return run_users_statement(tx, sql, parameters); };
-        auto rows = co_await own_->run(std::move(step));
-        co_return rows;
+        co_return co_await own_->run(std::move(step));
     }
 
     awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {

@@ -15,7 +15,7 @@ payload_sizes(connection& db, const stream_row& stream, offset_t after, offset_t
 /// In milliseconds since 1970. An event whose row is missing counts as older than all others.
 [[nodiscard]] std::int64_t time_of_event(connection& db, const stream_row& stream, offset_t offset);
 
-/// The first event that is not older than `moment`, as in engine::find_moments().
+/// The first event that is not older than `moment`, as in log_reader::find_moments().
 [[nodiscard]] offset_t first_since(connection& db, const stream_row& stream, std::int64_t moment);
 
 /// The cursor after which `count` events follow. An empty key matches every event.

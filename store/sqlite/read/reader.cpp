@@ -108,22 +108,17 @@ std::optional<stream_info> reader::info(const std::string& stream) {
     return std::move(row.info);
 }
 
-found_moments
-reader::find_moments(const std::string& stream, const std::vector<std::int64_t>& moments) {
-    const stream_row row = find(stream);
-    found_moments result{row.info.bounds, {}};
-    if (!result.bounds.exists) return result;
-    for (const std::int64_t moment : moments)
-        result.offsets.push_back(first_since(*db_, row, moment));
-    return result;
-}
-
-std::vector<found_moments>
-reader::find_moment_in_each(const std::vector<std::string>& streams, std::int64_t moment) {
+std::vector<found_moments> reader::find_moments(
+    const std::vector<std::string>& streams, const std::vector<std::int64_t>& moments
+) {
     std::vector<found_moments> found;
-    found.reserve(streams.size());
-    for (const std::string& stream : streams)
-        found.push_back(find_moments(stream, {moment}));
+    for (const std::string& stream : streams) {
+        const stream_row row = find(stream);
+        found.push_back({row.info.bounds, {}});
+        if (!row.info.bounds.exists) continue;
+        for (const std::int64_t moment : moments)
+            found.back().offsets.push_back(first_since(*db_, row, moment));
+    }
     return found;
 }
 

@@ -27,9 +27,8 @@ public:
     described_stream
     describe(const std::string& stream, const std::vector<std::string>& attributes);
     std::optional<stream_info> info(const std::string& stream);
-    found_moments find_moments(const std::string& stream, const std::vector<std::int64_t>& moments);
     std::vector<found_moments>
-    find_moment_in_each(const std::vector<std::string>& streams, std::int64_t moment);
+    find_moments(const std::vector<std::string>& streams, const std::vector<std::int64_t>& moments);
     position locate(const std::string& stream, const start_point& start, const std::string& key);
     std::vector<stream_info>
     streams(const std::string& prefix, const std::string& after, std::size_t limit);

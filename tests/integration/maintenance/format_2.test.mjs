@@ -9,12 +9,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
-import { call, publish } from "../../support/http.mjs";
 import { forThisVersion, freshDatabase, psqlOk } from "../../support/postgres.mjs";
 import { sqliteOk } from "../../support/process.mjs";
 import { readSample, samplePath } from "../../support/releases.mjs";
-import { rulePath, setRule } from "../../support/retention.mjs";
-import { accepts, asUser, loginArgs } from "../../support/revocations.mjs";
+import { setRule } from "../../support/retention.mjs";
 import { command, exportOf, withoutVersion } from "../../support/transfer.mjs";
 
 const roles = await command(["sql", "--engine", "postgres", "--roles"]);
@@ -63,27 +61,16 @@ test("on Postgres, the printed migration gives the definitions and grants of a n
   await assertWhole(old);
 });
 
-test("on Postgres, a gateway without privileges can check the store for revocations", async (t) => {
-  const store = `${await createDatabase(t)}?options=-crole%3Dstreamld_gateway`;
-  const gateway = await startGateway(t, { store, args: loginArgs(t) });
-  await accepts(gateway, asUser("ann"));
-  await gateway.stop();
-});
-
-test("on Postgres, a gateway without privileges lacks only closeAfter until the owner's gateway starts", async (t) => {
+test("on Postgres, the update keeps the user's function that calls set_retention()", async (t) => {
   const url = await createDatabase(t);
   await psqlOk(
     url,
     await forThisVersion("CREATE FUNCTION keep_five() RETURNS void BEGIN ATOMIC SELECT streamld.set_retention('x', count => 5); END"),
   );
-  const gateway = await startGateway(t, { store: `${url}?options=-crole%3Dstreamld_gateway` });
-  await setRule(gateway, "x", { count: 1 });
-  await publish(gateway, "x", 1, { query: "?key=k&ttl=1" });
-  assert.match((await call(gateway, "PUT", rulePath("x"), { body: '{"closeAfter":60}' })).text, /streamld migrate/);
 
-  const owner = await startGateway(t, { store: url });
+  const gateway = await startGateway(t, { store: url });
 
   await setRule(gateway, "x", { closeAfter: 60 });
   assert.match(await psqlOk(url, "SELECT keep_five(); SELECT count, close_after FROM streamld.retention WHERE stream = 'x'"), /5\|$/);
-  await Promise.all([gateway.stop(), owner.stop()]);
+  await gateway.stop();
 });

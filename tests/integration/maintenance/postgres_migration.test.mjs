@@ -162,23 +162,17 @@ test("serve does not migrate through a pooler, but the command does", { skip: ne
   assert.equal(await formatOf(pooled), "2");
 });
 
-test("the statements of an old gateway fail after the migration", async (t) => {
+test("the command does not migrate beside a gateway's session, but does beside an application's", async (t) => {
   const url = await oldStore(t);
-  const old = await openSession(t, url, { application_name: "streamld" });
-  const statements = [
-    ["SELECT streamld.gateway_create('new')"],
-    ["SELECT streamld.gateway_save_offset('s', 'c', 2)"],
-    ["SELECT is_checked FROM streamld.event"],
-    ["SELECT streamld.remove_retention($1, $2)", ["s", null]],
-    ["SELECT streamld.set_schema($1, $2, $3, $4)", ["s", null, "{}", "count"]],
-    ["\nINSERT INTO streamld.meta (key, value)\nVALUES ('probe', '1')"],
-    ["\nWITH known AS (SELECT), forgotten AS (DELETE FROM streamld.consumer) SELECT"],
-  ];
-  for (const statement of statements) await old.run(...statement);
+  await openSession(t, url, { application_name: "shop" });
+  const gateway = await SqlSession.open(url, { application_name: "streamld" });
 
+  const { code, stderr } = await runToEnd(["migrate", url]);
+  await gateway.close();
+
+  assert.equal(code, 1);
+  assert.match(stderr, /another gateway may be using it.*"streamld".*Stop all gateways/);
   await succeeds("migrate", url);
-
-  for (const statement of statements) await assert.rejects(old.run(...statement), /does not exist|migrated to format 2/);
 });
 
 for (const count of [0, additions.length]) {

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { startGateway } from "../../support/gateway.mjs";
+import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { publish } from "../../support/http.mjs";
-import { logs } from "../../support/mirrors.mjs";
+import { logs, ready } from "../../support/mirrors.mjs";
 import { forThisVersion, psqlOk, sharedServer, withSql } from "../../support/postgres.mjs";
 import { asGateway, createDatabase, openStore, schemaOf } from "../../support/postgres_schema.mjs";
 import { format2Releases, readSample } from "../../support/releases.mjs";
@@ -79,7 +79,8 @@ test("neither a gateway, `migrate` nor the printed script changes a store with a
 });
 
 test("a gateway that cannot update the store warns, and works before and after the owner migrates", async (t) => {
-  const url = await createDatabase(t, (await dumpOf("22965a4e")) + roles);
+  // A dump can omit the revision, which is a comment.
+  const url = await createDatabase(t, `${await dumpOf("59946ef1")}${roles} COMMENT ON TABLE streamld.meta IS NULL;`);
   const gateway = await startGateway(t, { store: asGateway(url) });
   await logs(gateway, /functions of an earlier version.*streamld migrate/);
   const reader = await openSse(gateway, "/events?prefix=new.");
@@ -103,17 +104,39 @@ test("a gateway that cannot update the store warns, and works before and after t
   await gateway.stop();
 });
 
-test("release 22965a4e finds no reason to put its own definitions into a current store", async (t) => {
-  const { db } = await openStore(t);
-  const functions = "SELECT proname FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace";
-  const probes = [
-    `${functions} AND proname = 'set_retention' AND pronargs = 11`,
-    `${functions} AND proname = 'publish_event' AND prosrc NOT LIKE '%pg_try_advisory_lock_shared%'`,
-    `SELECT tgname FROM pg_trigger WHERE tgrelid IN (to_regclass('streamld.stream_head'), to_regclass('streamld.stream_identity'))
-      AND tgname IN ('continue_numbers', 'renew_journal', 'queue_sweep') AND tgenabled = 'O'`,
-  ];
+test("a gateway that cannot update a store before revision 4 does not start until the owner migrates", async (t) => {
+  const url = await createDatabase(t, (await dumpOf("22965a4e")) + roles);
 
-  for (const probe of probes) assert.deepEqual(await db.run(probe), []);
+  const { code, stderr } = await runToEnd(["serve", "--listen", "127.0.0.1:0", "--store", asGateway(url)]);
+
+  assert.equal(code, 1);
+  assert.match(stderr, /before 0.2.0; run `streamld migrate STORE`/);
+  await command(["migrate", url]);
+  await publish(await startGateway(t, { store: asGateway(url) }), "s", 1);
+});
+
+test("a running gateway names the remedy if a restore removes functions that it needs", async (t) => {
+  const url = await createDatabase(t, roles);
+  const gateway = await startGateway(t, { store: url, args: ["--poll-interval", "100ms"] });
+
+  await psqlOk(url, "DROP FUNCTION streamld.read_entries; COMMENT ON TABLE streamld.meta IS 'revision 3'");
+
+  await logs(gateway, /before 0.2.0; run `streamld migrate STORE`/);
+  await command(["migrate", url]);
+  await ready(gateway);
+  await publish(gateway, "s", 1);
+});
+
+test("the update of revision 4 does not wait for a long read of the events", async (t) => {
+  const url = await createDatabase(t, (await dumpOf("59946ef1")) + roles);
+
+  await withSql(url, async (reader) => {
+    await reader.run("BEGIN; SELECT count(*) FROM streamld.event");
+
+    assert.match(await command(["migrate", url]), /updated/);
+  });
+
+  assert.match(await command(["migrate", url]), /Nothing to do/);
 });
 
 test("psql prepares every query file with each combination of its variables", async (t) => {

@@ -86,12 +86,8 @@ test("archived deletions", async (t) => {
     }
   });
 
-  await t.test("make an earlier gateway and the follower use the general read", async () => {
-    const merge = "SELECT streamld.merge_positions(ARRAY[stream_id], 0, 9999, 9) FROM streamld.deleted_stream WHERE name = $1";
-    assert.equal((await db.run(merge, ["job.1"])).length, 0);
-    assert.equal((await db.run(merge, ["job.2000"])).length, 1);
+  await t.test("make the follower use the general read", async () => {
     assert.equal((await db.run("SELECT FROM streamld.follow_journal(0, 4096, 0)")).length, 0);
-    assert.equal(await db.value("SELECT stream FROM streamld.read_journal(0, '', 1) LIMIT 1"), "job.1");
   });
 
   await t.test("are removed when the name is deleted again", async () => {

@@ -17,7 +17,7 @@ test("reading the journal with a prefix costs about as much as it returns", asyn
     const found = [];
     const read = await rowsRead(db, "journal%", async () => {
       for (let after = 0; after < 10_000;) {
-        const page = await db.run("SELECT place::int FROM streamld.read_journal($1, $2, 200)", [after, prefix]);
+        const page = await db.run("SELECT place::int FROM streamld.read_entries($1, $2, 200, '{}', '{}', true)", [after, prefix]);
         after = page.pop().place;
         found.push(...page);
       }

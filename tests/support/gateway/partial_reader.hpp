@@ -73,14 +73,10 @@ public:
         refuse();
     }
 
-    awaitable<store::found_moments> find_moments(
-        std::string /*stream*/, std::vector<std::int64_t> /*moments*/, deadline_t /*deadline*/
-    ) override {
-        refuse();
-    }
-
-    awaitable<std::vector<store::found_moments>> find_moment_in_each(
-        std::vector<std::string> /*streams*/, std::int64_t /*moment*/, deadline_t /*deadline*/
+    awaitable<std::vector<store::found_moments>> find_moments(
+        std::vector<std::string> /*streams*/,
+        std::vector<std::int64_t> /*moments*/,
+        deadline_t /*deadline*/
     ) override {
         refuse();
     }

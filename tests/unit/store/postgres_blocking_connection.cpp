@@ -1,6 +1,6 @@
 // engines: postgres
 
-#include "store/backend/silent_observer.hpp"
+#include "store/backend/observer.hpp"
 #include "store/postgres/libpq/blocking_connection.hpp"
 #include "support/postgres_server.hpp"
 
@@ -14,7 +14,7 @@ namespace {
 
 struct setup_connection_fixture {
     streamld::tests::test_database database;
-    streamld::store::silent_observer observer;
+    streamld::store::store_observer observer;
     streamld::store::postgres::blocking_connection db{
         streamld::store::postgres::dsn::parse(database.url()), std::chrono::minutes(1), observer};
 

@@ -1,6 +1,6 @@
 // Disk space that is held beside a database.
 
-#include "store/backend/silent_observer.hpp"
+#include "store/backend/observer.hpp"
 #include "store/sqlite/file/space_reserve.hpp"
 #include "support/temp_dir.hpp"
 
@@ -9,14 +9,14 @@
 #include <filesystem>
 #include <fstream>
 
-using streamld::store::silent_observer;
+using streamld::store::store_observer;
 using streamld::store::sqlite::space_reserve;
 using streamld::tests::temp_dir;
 
 BOOST_AUTO_TEST_SUITE(store_sqlite_space_reserve)
 
 BOOST_AUTO_TEST_CASE(a_path_without_a_folder_is_beside_the_working_directory) {
-    silent_observer observer;
+    store_observer observer;
     streamld::store::incident_list nobody(observer);
     const temp_dir directory;
     std::ofstream(directory.file("streamld.db")) << "it exists";

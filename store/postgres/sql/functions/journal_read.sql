@@ -55,16 +55,6 @@ AS $$
     SELECT position FROM streamld.journal WHERE stream_id = ANY (ARRAY(SELECT -unnest(p_ids))) AND -position > p_after
 $$;
 
--- Only earlier gateways call this function. Their query cannot find an archived deletion, so in that case the function
--- returns no row, which makes the query fall back to read_journal().
-CREATE OR REPLACE FUNCTION streamld.merge_positions(p_ids bigint[], p_after bigint, p_head bigint, p_count bigint)
-RETURNS SETOF bigint[]
-LANGUAGE sql STABLE ROWS 1
-AS $$
-    SELECT streamld.merge_entries(p_ids, p_after, p_head, p_count)
-    WHERE NOT EXISTS (SELECT FROM streamld.archived_deletions(p_ids, p_after))
-$$;
-
 -- Returns the p_rows entries after p_after, in order.
 CREATE OR REPLACE FUNCTION streamld.next_entries(p_after bigint, p_rows bigint, p_with_archive boolean)
 RETURNS TABLE (place bigint, "position" bigint, stream_id bigint, kind smallint)
@@ -199,14 +189,6 @@ BEGIN
 END
 $$;
 
--- For earlier gateways.
-CREATE OR REPLACE FUNCTION streamld.read_journal(p_after bigint, p_prefix text, p_count bigint)
-RETURNS TABLE (place bigint, kind smallint, stream text, epoch text, after bigint, through bigint)
-LANGUAGE sql STABLE
-AS $$
-    SELECT * FROM streamld.read_entries(p_after, p_prefix, p_count, '{}', '{}', true)
-$$;
-
 -- For a reader at the journal's end: assigns positions, and returns all entries after p_after with their events. A row
 -- has the columns of read/read_pages.sql without `scanned`, followed by those of read/read_journal.sql. An entry has
 -- one row for each event, or one row without an event. A row without `stream` only carries the journal's state. There is
@@ -232,7 +214,7 @@ AS $$
 DECLARE
     placed bigint := streamld.assign_positions(p_count, true);
 BEGIN
-    -- Lateral joins preserve the order of the entries. The epoch must equal that of queries/read_journal.sql.
+    -- Lateral joins preserve the order of the entries. The epoch must equal that of read/read_journal.sql.
     RETURN QUERY
     SELECT entry.*, state.head,
         left(encode(sha256(convert_to(concat(least(seed, renewal), ' ', greatest(seed, renewal)), 'UTF8')), 'hex'), 16),

@@ -64,7 +64,7 @@ BEGIN
             'gateway_latest', 'gateway_place', 'gateway_read', 'gateway_rewind', 'gateway_save_offset', 'gateway_sweep',
             'gateway_trim', 'lock_stream', 'make_stream', 'note_deleted_copy', 'notify_gateways', 'promote_closed',
             'promote_copy', 'publish_event', 'publish_event_once', 'queue_change', 'queue_entries', 'reject_format_1',
-            'renew_journal', 'require_triggers', 'sweep_piece', 'merge_positions', 'scan_positions')
+            'renew_journal', 'require_triggers', 'sweep_piece', 'merge_positions', 'scan_positions', 'read_journal')
     LOOP
         EXECUTE statement;
     END LOOP;

@@ -36,7 +36,7 @@ export interface Bucket {
 export interface BucketsResponse {
   readonly next: number | string;
   readonly epoch?: string;
-  /** The permissions with which a pattern was read. An earlier gateway omits it. */
+  /** The permissions with which a pattern was read. */
   readonly access?: string;
   readonly nowMs: number;
   readonly stepMs: number;

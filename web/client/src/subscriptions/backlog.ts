@@ -113,7 +113,7 @@ export class Backlog {
     );
   }
 
-  /** An earlier gateway may reject the probe but accept the request. */
+  /** The probe has other options than the request, so its failure says nothing about that. */
   #retryWithoutProbe(failure: Refusal | GapSignal): boolean {
     const mustRetry = this.#isProbe && (!("type" in failure) || failure.type.startsWith("invalid"));
     if (mustRetry) this.#host.resume();

@@ -305,7 +305,7 @@ export class GatewaySubscription implements Upstream {
     if (!reader || !sentWith) return;
     const isFinal = judgeFailure(type, { hasReachedGateway: true }) === "fail";
     if (isFinal && this.isMerged && /^(invalid|http)-/.test(type)) {
-      // An earlier gateway can reject a list of keys, and a proxy can reject a long URL.
+      // The gateway can reject one key of the list, and a proxy can reject a long URL.
       for (const reader of readers) {
         reader.filter = undefined;
         this.remove(reader);
