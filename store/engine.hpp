@@ -24,6 +24,7 @@ public:
     explicit engine(backend& opened) noexcept : backend_(opened) {}
 
     result<append_outcome> append(append_request request, deadline_t deadline);
+    /// Returns one page of events, with the bounds of the stream from the same snapshot.
     result<event_page> read(read_request request, deadline_t deadline);
     result<std::optional<stream_info>> info(std::string stream, deadline_t deadline);
     /// Finds where a reader begins, such as the newest snapshot. `key` is empty or selects one key.

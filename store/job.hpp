@@ -1,5 +1,5 @@
 #pragma once
-// What the long jobs of maintenance.hpp are given and say meanwhile. Values only.
+// The progress of a long job, such as a migration.
 
 #include <cstdint>
 #include <functional>

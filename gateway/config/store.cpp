@@ -79,7 +79,8 @@ setting_group store_settings() {
                 "migrate",
                 "Whether the gateway migrates a store in an older storage format when it starts, "
                 "provided that no other gateway can be using the store. With `off`, the gateway "
-                "exits instead. See docs/operations/upgrade.md.",
+                "exits instead, and never updates Postgres functions. See "
+                "docs/operations/upgrade.md.",
                 [](auto& all) -> auto& { return all.store.may_migrate; }
             ),
             on_off_setting(

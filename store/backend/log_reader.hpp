@@ -1,6 +1,6 @@
 #pragma once
-// Everything that a subscription, a page or a chart reads from the store. backend.hpp has the
-// calling conventions.
+// The reads of subscriptions, pages and charts. backend.hpp has the calling conventions, and
+// observer.hpp tells subscriptions when to read.
 
 #include "store/backend/journal.hpp"
 #include "store/requests.hpp"
@@ -11,7 +11,7 @@
 
 namespace streamld::store {
 
-/// Keeps urgent reads out of the queue in which clients wait for a database connection.
+/// Keeps urgent reads out of the queue in which clients wait for a Postgres connection.
 enum class read_priority : std::uint8_t {
     live,    // New events and revocations.
     service, // Background services, and the reads that writes and mirrors need.

@@ -1,5 +1,5 @@
 #pragma once
-// The saved offsets of the consumers of a stream. The coroutines implement those of engine.hpp on
+// The saved offsets of the consumers of a stream. The coroutines implement those of backend/ on
 // the engine's loop, and throw store::error. A caller's transaction runs the queries itself.
 
 #include "store/backend/consumer_store.hpp"

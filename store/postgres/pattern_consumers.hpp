@@ -1,5 +1,5 @@
 #pragma once
-// The saved positions of consumers that read a pattern, as engine.hpp defines them.
+// The saved positions of consumers that read a pattern, as backend/ defines them.
 // The functions run on the engine's loop and throw store::error.
 
 #include "store/backend/consumer_store.hpp"

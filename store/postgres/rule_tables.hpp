@@ -28,7 +28,7 @@ list_rules(connection& db, retention_scope from, std::size_t limit, deadline_t d
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline);
 
-/// As engine::schema_of().
+/// As backend::schemas().
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schema_of(connection& db, retention_scope scope, deadline_t deadline);
 

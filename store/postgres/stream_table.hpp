@@ -1,5 +1,5 @@
 #pragma once
-// Streams with their attributes and deletions. The functions implement those of engine.hpp on the
+// Streams with their attributes and deletions. The functions implement those of backend/ on the
 // engine's loop, and throw store::error. Other subjects use the row types and the parts of SQL to
 // read a stream in the same snapshot as their own rows.
 

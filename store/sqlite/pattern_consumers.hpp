@@ -1,5 +1,5 @@
 #pragma once
-// The saved positions of consumers that read a pattern, as engine.hpp defines them.
+// The saved positions of consumers that read a pattern, as backend/ defines them.
 // The functions run in the caller's transaction, on the connection's thread.
 
 #include "store/backend/consumer_store.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// Retention rules and JSON Schemas, with the meanings that engine.hpp gives them. The functions run
+// Retention rules and JSON Schemas, with the meanings that backend/ gives them. The functions run
 // in the caller's transaction, on the connection's thread.
 
 #include "store/schema_rule.hpp"

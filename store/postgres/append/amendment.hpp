@@ -1,5 +1,5 @@
 #pragma once
-// Changes a stream's attributes and its own rule together with a publish, as engine::amend()
+// Changes a stream's attributes and its own rule together with a publish, as backend::amend()
 // describes. The function runs on the engine's loop, and throws store::error.
 
 #include "store/backend/log_writer.hpp"

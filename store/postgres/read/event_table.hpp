@@ -1,5 +1,5 @@
 #pragma once
-// Reads the events of streams, as engine.hpp describes. The bounds and the events of a page are as
+// Reads the events of streams, as backend/ describes. The bounds and the events of a page are as
 // if they came from one snapshot. The functions run on the engine's loop, and throw store::error.
 
 #include "store/backend/log_writer.hpp"
@@ -11,7 +11,7 @@ namespace streamld::store::postgres {
 /// converts its result.
 [[nodiscard]] query pages_query(const std::vector<read_request>& requests, std::size_t bytes_max);
 
-/// As engine::read_many(). It reports the heads that the readers will see to `restores`.
+/// As backend::read_many(). It reports the heads that the readers will see to `restores`.
 boost::asio::awaitable<std::vector<event_page>> read_pages(
     connection& db,
     restore_detector& restores,

@@ -1,6 +1,6 @@
 #pragma once
 // Expiring keys and abandoned streams; see store/common/expiry_batch.hpp. The functions implement
-// those of engine.hpp on the engine's loop, and throw store::error.
+// those of backend/ on the engine's loop, and throw store::error.
 
 #include "store/backend/retention_store.hpp"
 #include "store/postgres/commit_hooks.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// The operations that create a stream or add events to it. engine.hpp describes their results.
+// The operations that create a stream or add events to it. backend/ describes their results.
 
 #include "store/backend/log_writer.hpp"
 #include "store/sqlite/append/write_transaction.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// Reads the events of one stream, including the staged ones. engine.hpp describes the results. The
+// Reads the events of one stream, including the staged ones. backend/ describes the results. The
 // functions must run in the transaction that read the stream's row, on the connection's thread.
 
 #include "store/sqlite/stream_table.hpp"

@@ -17,7 +17,7 @@ public:
     /// Runs `work` in one snapshot. After a storage error, the next call opens a new connection.
     void in_snapshot(const std::function<void()>& work);
 
-    // The following must be called in a snapshot. engine.hpp describes them.
+    // The following must be called in a snapshot. backend/ describes them.
 
     event_page read(const read_request& request);
     std::vector<event_page>
