@@ -58,6 +58,7 @@ export async function schemaOf(url, omitted) {
     .replace(/(^GRANT .*\n)+/gm, (grants) => `${grants.split("\n").sort().join("\n")}\n`)
     .split(/^--\n(?=-- )/m)
     .map((object) => object.trim())
+    .filter((object) => !/^-- Name: .*(reject_format_1|read_journal\()/.test(object)) // Only an updated store has these.
     .filter((object) => !omitted?.test(object.split("\n", 1)[0]))
     .sort()
     .flatMap((object) => object.split("\n"));

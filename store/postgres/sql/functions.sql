@@ -18,4 +18,4 @@
 -- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
 -- logical replication can copy the rows without the functions.
 COMMENT ON TABLE streamld.meta IS 'revision 6';
--- Checksum of this revision: 6fbbb945fa8c
+-- Checksum of this revision: f7124cff4f1a

@@ -55,7 +55,8 @@ test("on Postgres, the printed migration gives the definitions and grants of a n
 
   await psqlOk(old, (await sql("--additions")).repeat(2));
 
-  const definitions = `SELECT pg_get_functiondef(oid), proacl FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace ORDER BY 1;
+  const definitions = `SELECT pg_get_functiondef(oid), proacl FROM pg_proc
+    WHERE pronamespace = 'streamld'::regnamespace AND proname NOT IN ('reject_format_1', 'read_journal') ORDER BY 1;
     SELECT relname, pg_get_viewdef(oid), relacl FROM pg_class WHERE relnamespace = 'streamld'::regnamespace ORDER BY 1;`;
   assert.equal(await psqlOk(old, definitions), await psqlOk(fresh, definitions));
   await assertWhole(old);

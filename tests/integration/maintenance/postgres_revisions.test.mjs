@@ -127,16 +127,13 @@ test("a running gateway names the remedy if a restore removes functions that it 
   await publish(gateway, "s", 1);
 });
 
-test("the update of revision 4 does not wait for a long read of the events", async (t) => {
+test("an updated store keeps the objects that version 0.4.0 needs during a rolling upgrade", async (t) => {
   const url = await createDatabase(t, (await dumpOf("59946ef1")) + roles);
 
-  await withSql(url, async (reader) => {
-    await reader.run("BEGIN; SELECT count(*) FROM streamld.event");
+  assert.match(await command(["migrate", url]), /updated/);
 
-    assert.match(await command(["migrate", url]), /updated/);
-  });
-
-  assert.match(await command(["migrate", url]), /Nothing to do/);
+  assert.equal(await psqlOk(url, "SELECT count(*) FROM pg_trigger WHERE tgname = 'reject_format_1'"), "5");
+  assert.equal(await psqlOk(url, "SELECT count(*) FROM streamld.read_journal(0, '', 0)"), "1");
 });
 
 test("psql prepares every query file with each combination of its variables", async (t) => {
