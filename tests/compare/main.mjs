@@ -13,10 +13,17 @@ import { compareDeletions } from "./deletions.mjs";
 import { hasEarlierDefaults, withExplicitOptions, withoutNewSignals } from "./earlier_defaults.mjs";
 import { createHistory } from "./history.mjs";
 import { drawRead, Recording } from "./reads.mjs";
+import { compareRoutes } from "./routes.mjs";
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { seed: { type: "string" }, help: { type: "boolean" } } });
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seed: { type: "string" }, routes: { type: "boolean" }, help: { type: "boolean" } },
+});
 if (values.help || positionals.length !== 1) {
-  console.log("usage: ./dev compare BINARY [--seed N]\n\nChecks that BINARY and this build return the same bytes for random reads, on both engines.");
+  console.log(`usage: ./dev compare BINARY [--seed N | --routes]
+
+Checks that BINARY and this build return the same bytes for random reads, on both engines. With --routes, it compares
+the responses to every path and method instead, for each kind of credential, sender and gateway.`);
   process.exit(values.help ? 0 : 2);
 }
 
@@ -142,13 +149,18 @@ function report(t, recordings) {
   t.diagnostic(expectedTexts.map((part) => count(part, ({ text }) => text.includes(part))).join(", "));
 }
 
-test("SQLite", (t) => compare(t));
-test("Postgres", async (t) => compare(t, (await PostgresServer.create(t, { fsync: false })).url()));
+function compareReads() {
+  test("SQLite", (t) => compare(t));
+  test("Postgres", async (t) => compare(t, (await PostgresServer.create(t, { fsync: false })).url()));
 
-const compareDeletionsIn = (t, stores) => compareDeletions(t, { program: positionals[0], random: generator(seed), stores });
+  const compareDeletionsIn = (t, stores) => compareDeletions(t, { program: positionals[0], random: generator(seed), stores });
 
-test("deletions on SQLite", (t) => compareDeletionsIn(t, [undefined, undefined]));
-test("deletions on Postgres", async (t) => {
-  const server = await PostgresServer.create(t, { fsync: false });
-  await compareDeletionsIn(t, [server.url(), (await server.freshDatabase()).url]);
-});
+  test("deletions on SQLite", (t) => compareDeletionsIn(t, [undefined, undefined]));
+  test("deletions on Postgres", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false });
+    await compareDeletionsIn(t, [server.url(), (await server.freshDatabase()).url]);
+  });
+}
+
+if (values.routes) compareRoutes(positionals[0]);
+else compareReads();
