@@ -272,7 +272,7 @@ endif()
 # ---------------------------------------------------------------- gateway
 
 add_library(streamld_gateway STATIC)
-streamld_sources(streamld_gateway -O2 gateway base metrics net net/http2 encoding hub hub/reads hub/stream hub/pattern delivery buckets)
+streamld_sources(streamld_gateway -O2 gateway base metrics net net/http2 encoding hub hub/common hub/views hub/reads hub/live hub/stream hub/pattern delivery buckets)
 streamld_sources(streamld_gateway -O2 gateway/net websocket)
 streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publish read http_reads websocket)
 streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)

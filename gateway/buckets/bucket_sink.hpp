@@ -4,8 +4,8 @@
 // thread.
 
 #include "buckets/bucket_summary.hpp"
-#include "hub/scanned_page.hpp"
-#include "hub/view.hpp"
+#include "hub/common/scanned_page.hpp"
+#include "hub/views/view.hpp"
 #include "store/common/read_verdict.hpp"
 
 #include <optional>

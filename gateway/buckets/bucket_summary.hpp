@@ -4,7 +4,7 @@
 
 #include "buckets/bucket_table.hpp"
 #include "buckets/sample_extractor.hpp"
-#include "hub/sink.hpp"
+#include "hub/common/sink.hpp"
 
 #include <chrono>
 #include <map>

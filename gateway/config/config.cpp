@@ -7,7 +7,7 @@
 #include "config/sources.hpp"
 #include "config/table.hpp"
 #include "http_client/target.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
 #include "store/open/open_store.hpp"

@@ -5,7 +5,7 @@
 #include "api/services/settings.hpp"
 #include "auth/settings.hpp"
 #include "base/log.hpp"
-#include "hub/hub_limits.hpp"
+#include "hub/common/hub_limits.hpp"
 #include "mirror/settings.hpp"
 #include "net/connection_limits.hpp"
 #include "net/listen_address.hpp"

@@ -1,7 +1,7 @@
 // How it works while it runs, and how it ends.
 
 #include "config/table.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "net/sender.hpp"
 
 namespace streamld::app {

@@ -1,8 +1,8 @@
 #pragma once
 // The sinks that collect a page of at most `limit` events and about `bytes_max`. Single thread.
 
+#include "hub/common/sink.hpp"
 #include "hub/pattern/feed_block.hpp"
-#include "hub/sink.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -2,7 +2,7 @@
 // The SSE messages for one or more named streams (docs/reference/sse.md). An event id holds the
 // positions in all of them, so the sinks of one response share an sse_response. Single thread.
 
-#include "hub/sink.hpp"
+#include "hub/common/sink.hpp"
 #include "hub/stream/stream_start.hpp"
 #include "net/response.hpp"
 #include "net/stream_writer.hpp"

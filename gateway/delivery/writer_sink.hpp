@@ -2,8 +2,8 @@
 // A sink that writes the shared bytes of events into a stream_writer. Single thread.
 
 #include "base/fetch_ahead.hpp"
+#include "hub/common/sink.hpp"
 #include "hub/pattern/feed_block.hpp"
-#include "hub/sink.hpp"
 #include "net/outbox.hpp"
 #include "net/stream_writer.hpp"
 

@@ -1,7 +1,7 @@
 #include "hub/hub.hpp"
 
 #include "base/nothrow.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 
 #include <boost/scope_exit.hpp>
 

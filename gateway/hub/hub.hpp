@@ -1,11 +1,11 @@
 #pragma once
 // Owns the parts that one shard's subscriptions share, and shuts them down. Single thread.
 
-#include "hub/frame_cache.hpp"
+#include "hub/common/frame_cache.hpp"
+#include "hub/live/stale_streams.hpp"
+#include "hub/live/tail_follower.hpp"
 #include "hub/reads/loss_lookup.hpp"
 #include "hub/reads/shared_reads.hpp"
-#include "hub/stale_streams.hpp"
-#include "hub/stream/tail_follower.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

@@ -4,8 +4,8 @@
 // reader drops a batch for which there is no room, waits, and then reads it again. Single thread.
 
 #include "base/memory_budget.hpp"
+#include "hub/common/sink.hpp"
 #include "hub/hub.hpp"
-#include "hub/sink.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -4,12 +4,12 @@
 // decisions, and the subclasses for streams and patterns only supply the items. Single thread.
 
 #include "hub/batch_size.hpp"
+#include "hub/common/sink.hpp"
+#include "hub/common/subscriber_list.hpp"
 #include "hub/hub.hpp"
 #include "hub/next_step.hpp"
 #include "hub/outage.hpp"
 #include "hub/reader_memory.hpp"
-#include "hub/sink.hpp"
-#include "hub/subscriber_list.hpp"
 
 namespace streamld {
 

@@ -1,6 +1,6 @@
 #include "mirror/local_store.hpp"
 
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "store/open/maintenance.hpp"
 
 #include <boost/asio/co_spawn.hpp>

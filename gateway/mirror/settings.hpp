@@ -1,5 +1,5 @@
 #pragma once
-// How a mirror reaches its upstream. Which streams it copies is in hub/mirrored_streams.hpp.
+// How a mirror reaches its upstream. Which streams it copies is in hub/common/mirrored_streams.hpp.
 
 #include <chrono>
 #include <cstddef>

@@ -2,7 +2,7 @@
 // What a mirror shows to others: its metrics, how current its copies are, and the way that its
 // streams have come. Its own thread writes, any thread reads.
 
-#include "hub/mirrored_streams.hpp"
+#include "hub/common/mirrored_streams.hpp"
 #include "mirror/messages.hpp"
 
 #include <atomic>

@@ -2,7 +2,7 @@
 
 #include "base/log.hpp"
 #include "base/moment.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "retention/lookout.hpp"
 #include "store/backend/store_health.hpp"
 

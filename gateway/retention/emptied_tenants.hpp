@@ -5,7 +5,7 @@
 // calls only avoids reading an event twice, and limits each stream to one search in ten seconds.
 // Calls must not overlap, and throw store::error. Single thread.
 
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "retention/slowest_reader.hpp"
 #include "retention/survey.hpp"
 #include "store/backend/backend.hpp"

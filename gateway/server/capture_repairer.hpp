@@ -4,7 +4,7 @@
 // gateway can continue the repair of another. A job for threaded_service.
 
 #include "config/config.hpp"
-#include "hub/capture_registry.hpp"
+#include "hub/live/capture_registry.hpp"
 #include "server/threaded_service.hpp"
 
 #include <chrono>

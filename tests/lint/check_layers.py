@@ -153,7 +153,7 @@ def folder_of(path):
 def project_fault(path, folder, target):
     included = folder_of(target if target.startswith("store/") else f"gateway/{target}")
     if included == "gateway" or "/" not in target:
-        return "project includes start at a layer, like \"store/event.hpp\" or \"hub/stream/cursor.hpp\""
+        return "project includes start at a layer, like \"store/event.hpp\" or \"hub/live/cursor.hpp\""
     if ENGINE_TOP.fullmatch(path) and included.startswith(folder):
         return None
     if ENGINE_TOP.fullmatch(target) and ENGINE_FOLDER.match(folder):
@@ -207,7 +207,7 @@ def self_check():
     TopologicalSorter({
         (name := folder.removeprefix("gateway/")): below - {name} for folder, below in LAYERS.items()}).prepare()
     bad = [
-        ("store/event.hpp", '"hub/stream/cursor.hpp"'), ("store/store.cpp", '"store/sqlite/engine.hpp"'),
+        ("store/event.hpp", '"hub/live/cursor.hpp"'), ("store/store.cpp", '"store/sqlite/engine.hpp"'),
         ("store/store.cpp", "<sqlite3.h>"), ("store/store.cpp", "<boost/beast/http.hpp>"),
         ("store/store.cpp", "<boost/url.hpp>"), ("store/sqlite/a.hpp", "<sqlite3.h>"),
         ("store/sqlite/a.cpp", '"store/postgres/a.hpp"'), ("store/postgres/a.cpp", "<sqlite3.h>"),
@@ -242,7 +242,7 @@ def self_check():
     good = [
         ("store/open/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
         ("store/sqlite/a.cpp", '"store/event.hpp"'),
-        ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/stream/cursor.hpp"'),
+        ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/live/cursor.hpp"'),
         ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"cli/commands.hpp"'),
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),
         ("gateway/auth/jwt_key.cpp", "<openssl/evp.h>"), ("store/common/encoding.cpp", "<openssl/evp.h>"),

@@ -2,9 +2,9 @@
 // Searches a stream for events that match a view. A search examines only about
 // scanned_events_max events, and throws store::error.
 
+#include "hub/common/read_notice.hpp"
 #include "hub/hub.hpp"
-#include "hub/read_notice.hpp"
-#include "hub/view.hpp"
+#include "hub/views/view.hpp"
 
 #include <functional>
 

@@ -3,8 +3,8 @@
 // with headers if it continues.
 
 #include "api/exchange/exchange.hpp"
-#include "hub/read_notice.hpp"
-#include "hub/signal.hpp"
+#include "hub/common/read_notice.hpp"
+#include "hub/common/signal.hpp"
 #include "net/response.hpp"
 
 namespace streamld::api {

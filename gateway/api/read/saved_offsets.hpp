@@ -3,7 +3,7 @@
 // permissions. Single thread.
 
 #include "api/services/services.hpp"
-#include "hub/signal.hpp"
+#include "hub/common/signal.hpp"
 
 #include <string>
 #include <variant>

@@ -4,11 +4,11 @@
 
 #include "api/http/parameters.hpp"
 #include "base/name_pattern.hpp"
+#include "hub/common/read_notice.hpp"
 #include "hub/next_step.hpp"
 #include "hub/pattern/journal_position.hpp"
-#include "hub/read_notice.hpp"
 #include "hub/reads/shared_reads.hpp"
-#include "hub/view.hpp"
+#include "hub/views/view.hpp"
 
 #include <algorithm>
 #include <chrono>

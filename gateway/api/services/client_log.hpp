@@ -6,7 +6,7 @@
 #include "auth/grant.hpp"
 #include "base/line_allowance.hpp"
 #include "base/watchdog.hpp"
-#include "hub/stream/cursor.hpp"
+#include "hub/live/cursor.hpp"
 #include "metrics/probes.hpp"
 #include "net/response.hpp"
 

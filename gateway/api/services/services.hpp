@@ -18,7 +18,7 @@
 #include "buckets/scan_scheduler.hpp"
 #include "buckets/summary_cache.hpp"
 #include "delivery/websocket_sink.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "retention/leases.hpp"

@@ -5,7 +5,7 @@
 // Owned by the session. Single thread.
 
 #include "api/http/problem.hpp"
-#include "hub/name_map.hpp"
+#include "hub/common/name_map.hpp"
 #include "store/requests.hpp"
 
 #include <string>

@@ -4,9 +4,9 @@
 
 #include "base/name_pattern.hpp"
 #include "encoding/frame.hpp"
-#include "hub/event_filter.hpp"
+#include "hub/common/signal.hpp"
 #include "hub/pattern/journal_slice.hpp"
-#include "hub/signal.hpp"
+#include "hub/views/event_filter.hpp"
 
 #include <cstdint>
 #include <memory>

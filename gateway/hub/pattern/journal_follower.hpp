@@ -5,7 +5,7 @@
 // thread.
 
 #include "base/nursery.hpp"
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "hub/pattern/payload_demand.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>

@@ -1,9 +1,9 @@
 #pragma once
 // A stretch of the journal together with the events that it names.
 
-#include "hub/hub_limits.hpp"
+#include "hub/common/hub_limits.hpp"
 #include "hub/pattern/journal_position.hpp"
-#include "hub/view.hpp"
+#include "hub/views/view.hpp"
 #include "store/backend/log_reader.hpp"
 #include "store/common/read_verdict.hpp"
 #include "store/errors.hpp"

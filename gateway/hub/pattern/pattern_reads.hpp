@@ -2,11 +2,11 @@
 // One shard's reads of the store for patterns: the start of a reader, its history, its table and
 // its late gaps. Owned by the shard's pattern_feeds. Single thread.
 
+#include "hub/common/read_notice.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/pattern/journal_scan.hpp"
 #include "hub/pattern/slice_read_ahead.hpp"
-#include "hub/read_notice.hpp"
 
 namespace streamld {
 

@@ -3,9 +3,9 @@
 // `wanted.from` is the journal's head. They throw store::error, also if the whole search
 // exceeds the timeout of a read.
 
+#include "hub/common/read_notice.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/journal_slice.hpp"
-#include "hub/read_notice.hpp"
 
 namespace streamld {
 

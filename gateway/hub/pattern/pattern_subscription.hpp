@@ -2,9 +2,9 @@
 // Supplies the items of all streams of a pattern to the delivery loop (subscription.hpp). Its cache
 // is the pattern's feed, and its cursor is one position in the journal. Single thread.
 
-#include "hub/page_buffer.hpp"
 #include "hub/pattern/pattern_cursor.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
+#include "hub/reads/page_buffer.hpp"
 #include "hub/subscription.hpp"
 
 namespace streamld {

@@ -4,7 +4,7 @@
 // slow ones do, so a wrong decision cannot make them miss it silently. Any thread.
 
 #include "base/pattern_index.hpp"
-#include "hub/name_map.hpp"
+#include "hub/common/name_map.hpp"
 #include "hub/pattern/journal_slice.hpp"
 
 #include <mutex>

@@ -3,8 +3,8 @@
 // plans one read for each stream of a slice, and puts the events back into the journal's order. A
 // value.
 
+#include "hub/common/scanned_page.hpp"
 #include "hub/pattern/journal_slice.hpp"
-#include "hub/scanned_page.hpp"
 
 namespace streamld {
 

@@ -4,7 +4,7 @@
 // which must outlive its shares. Single thread.
 
 #include "base/memory_budget.hpp"
-#include "hub/hub_limits.hpp"
+#include "hub/common/hub_limits.hpp"
 
 #include <boost/intrusive/list.hpp>
 

@@ -8,7 +8,7 @@
 #include "hub/reads/row_cache.hpp"
 #include "hub/reads/single_flight.hpp"
 #include "hub/reads/table_index.hpp"
-#include "hub/view.hpp"
+#include "hub/views/view.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -5,7 +5,7 @@
 // holds a slot of the read_queue. Every call can throw store::error. The hub owns it. Single
 // thread.
 
-#include "hub/hub_limits.hpp"
+#include "hub/common/hub_limits.hpp"
 #include "store/backend/log_reader.hpp"
 #include "store/capture/status.hpp"
 #include "store/common/read_verdict.hpp"

@@ -4,7 +4,7 @@
 // its wait here. Background services and health checks use the engine directly. Single thread.
 
 #include "base/nursery.hpp"
-#include "hub/hub_limits.hpp"
+#include "hub/common/hub_limits.hpp"
 #include "metrics/probes.hpp"
 #include "store/backend/log_reader.hpp"
 

@@ -1,6 +1,6 @@
 #include "hub/reads/shared_reads.hpp"
 
-#include "hub/event_filter.hpp"
+#include "hub/views/event_filter.hpp"
 
 namespace streamld {
 

@@ -6,7 +6,7 @@
 #include "hub/reads/latest_reads.hpp"
 #include "hub/reads/read_ahead.hpp"
 #include "hub/reads/single_flight.hpp"
-#include "hub/stream/tail_format.hpp"
+#include "hub/views/tail_format.hpp"
 
 namespace streamld {
 

@@ -1,10 +1,10 @@
 #pragma once
 // Finds and validates the position at which the read of a stream starts. Single thread.
 
+#include "hub/common/read_notice.hpp"
+#include "hub/common/signal.hpp"
 #include "hub/hub.hpp"
 #include "hub/next_step.hpp"
-#include "hub/read_notice.hpp"
-#include "hub/signal.hpp"
 
 namespace streamld {
 

@@ -2,7 +2,7 @@
 // Supplies the events of one stream to the delivery loop (subscription.hpp). Its cache is the
 // stream's tail, and its cursor is a sequence number. Single thread.
 
-#include "hub/page_buffer.hpp"
+#include "hub/reads/page_buffer.hpp"
 #include "hub/stream/stream_start.hpp"
 #include "hub/subscription.hpp"
 

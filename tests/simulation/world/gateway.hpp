@@ -3,8 +3,8 @@
 // no threads: a loop runs when it is polled.
 
 #include "base/memory_budget.hpp"
-#include "hub/fanout.hpp"
 #include "hub/hub.hpp"
+#include "hub/live/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "simulation/trace.hpp"

@@ -4,7 +4,7 @@
 // times; and where something was lost, look_at_all() follows in the end. A function that returns
 // false found nothing to do.
 
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "simulation/trace.hpp"
 
 #include <deque>

@@ -3,7 +3,7 @@
 // connection, what can befall it, and that each ending has its cause. A function that returns false
 // found nothing to do.
 
-#include "hub/sink.hpp"
+#include "hub/common/sink.hpp"
 #include "simulation/world/gateway.hpp"
 #include "simulation/world/staleness.hpp"
 

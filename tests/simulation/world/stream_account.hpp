@@ -3,8 +3,8 @@
 // word by word. Invariant: it has each event that it wants from its start up to its place, once and
 // in order, all of one epoch; only a gap gives it a new start.
 
-#include "hub/read_notice.hpp"
-#include "hub/signal.hpp"
+#include "hub/common/read_notice.hpp"
+#include "hub/common/signal.hpp"
 #include "simulation/world/ledger.hpp"
 
 #include <map>

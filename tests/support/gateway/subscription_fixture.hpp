@@ -2,7 +2,7 @@
 // Readers of one stream, "s", through a hub over a scripted log, each with a sink that notes what
 // it is given.
 
-#include "hub/fanout.hpp"
+#include "hub/live/fanout.hpp"
 #include "hub/stream/stream_subscription.hpp"
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"

@@ -1,4 +1,4 @@
-#include "hub/stream/cursor.hpp"
+#include "hub/live/cursor.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "hub/stream/stream_tail.hpp"
+#include "hub/live/stream_tail.hpp"
 
 #include <boost/test/unit_test.hpp>
 

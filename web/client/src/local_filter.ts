@@ -1,5 +1,5 @@
 // Applies a reader's filters in the client, so that readers with different filters can share one subscription.
-// The rules are those of gateway/hub/view.cpp and event_filter.cpp. The gateway has already validated the filters.
+// The rules are those of gateway/hub/views/view.cpp and event_filter.cpp. The gateway has already validated the filters.
 
 import type { Envelope, Frame, StreamNews, View } from "./wire.js";
 
