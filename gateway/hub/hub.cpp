@@ -1,16 +1,19 @@
 #include "hub/hub.hpp"
 
-#include "base/nothrow.hpp"
 #include "hub/live/fanout.hpp"
-
-#include <boost/scope_exit.hpp>
 
 namespace streamld {
 
 hub::hub(store::log_reader& engine, fanout& group, turn& owner, probes& counters, hub_limits limits)
     : turn_(owner), probes_(counters), limits_(std::move(limits)),
       queue(engine, owner, counters, limits_),
-      tails(group, group.add(*this), tail_cache, owner.loop()), stale(*this, group),
+      tails(
+          group,
+          group.add({owner.loop(), follower, stale}, limits_.memory != nullptr),
+          tail_cache,
+          owner.loop()
+      ),
+      stale(limits_.mirrored, group, tails, feed_cache, [this] { notify_feeds(); }),
       losses(engine, limits_, stale.captures()) {}
 
 void hub::notify_feeds() noexcept {
@@ -28,20 +31,11 @@ void hub::expire_caches(std::chrono::steady_clock::time_point now) noexcept {
     feed_cache.expire();
 }
 
-boost::asio::awaitable<void> hub::pause(std::chrono::milliseconds time) {
-    const auto timer = pauses_.emplace(pauses_.end(), turn_.loop(), time);
-    BOOST_SCOPE_EXIT_ALL(this, timer) {
-        pauses_.erase(timer);
-    };
-    co_await timer->async_wait(nothrow);
-}
-
 void hub::begin_drain() {
     is_draining_ = true;
     notify_feeds();
     tails.for_each(&stream_tail::notify_all);
-    for (boost::asio::steady_timer& timer : pauses_)
-        timer.cancel();
+    pauses_.end_all();
 }
 
 boost::asio::awaitable<void> hub::close() {

@@ -4,17 +4,11 @@
 #include "hub/common/frame_cache.hpp"
 #include "hub/live/stale_streams.hpp"
 #include "hub/live/tail_follower.hpp"
+#include "hub/reader_memory.hpp"
 #include "hub/reads/loss_lookup.hpp"
 #include "hub/reads/shared_reads.hpp"
 
-#include <boost/asio/steady_timer.hpp>
-
-#include <unordered_map>
-
 namespace streamld {
-
-/// For each block that connections are sending, its owner in the memory budget; see reader_memory.
-using batch_index = std::unordered_map<const void*, std::weak_ptr<const void>>;
 
 /// What the hub needs from hub/pattern/, which is a layer above it.
 class feed_owner {
@@ -40,7 +34,9 @@ public:
     void expire_caches(std::chrono::steady_clock::time_point now) noexcept;
 
     /// Waits for `time`, or until begin_drain() or close() is called.
-    boost::asio::awaitable<void> pause(std::chrono::milliseconds time);
+    boost::asio::awaitable<void> pause(std::chrono::milliseconds time) {
+        return pauses_.pause(time);
+    }
 
     /// Tells the subscriptions to send their cached events, and then to end.
     void begin_drain();
@@ -60,7 +56,7 @@ private:
     hub_limits limits_;
     feed_owner* feeds_ = nullptr;
     std::chrono::steady_clock::time_point next_expiry_;
-    std::list<boost::asio::steady_timer> pauses_;
+    pause_list pauses_{turn_.loop()};
     bool is_draining_ = false;
 
 public:
@@ -71,7 +67,7 @@ public:
     read_queue queue;
     shared_reads reads{queue, allowance, limits_};
     tail_registry tails;
-    tail_follower follower{*this};
+    tail_follower follower{reads, tails, tail_cache, rows, pauses_};
     stale_streams stale;
     loss_lookup losses;
     const std::shared_ptr<batch_index> counted_batches = std::make_shared<batch_index>();

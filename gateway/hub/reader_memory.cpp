@@ -23,27 +23,31 @@ struct counted_batch {
 
 } // namespace
 
-std::unique_ptr<reader_memory> reader_memory::create(hub& owner, const sink& output) {
+std::unique_ptr<reader_memory> reader_memory::create(
+    const hub_limits& limits, const std::shared_ptr<batch_index>& batches, const sink& output
+) {
     const sink_output kind = output.output();
-    const bool has_budget = kind.page != nullptr
-                                ? kind.page->budget() != nullptr
-                                : kind.is_streamed && owner.limits().memory != nullptr;
-    return has_budget ? std::make_unique<reader_memory>(owner, output) : nullptr;
+    const bool has_budget = kind.page != nullptr ? kind.page->budget() != nullptr
+                                                 : kind.is_streamed && limits.memory != nullptr;
+    return has_budget ? std::make_unique<reader_memory>(limits, batches, output) : nullptr;
 }
 
-reader_memory::reader_memory(hub& owner, const sink& output)
-    : hub_(owner), sink_(output), page_(output.output().page), next_batch_(owner.limits().memory) {}
+reader_memory::reader_memory(
+    const hub_limits& limits, const std::shared_ptr<batch_index>& batches, const sink& output
+)
+    : limits_(limits), batches_(batches), sink_(output), page_(output.output().page),
+      next_batch_(limits.memory) {}
 
 reader_memory::block_owner
 reader_memory::hold_batch(block_owner block, std::size_t bytes, bool is_cached) {
     const sink_output output = sink_.output();
-    const auto index = output.is_copy ? nullptr : hub_.counted_batches;
+    const auto index = output.is_copy ? nullptr : batches_;
     if (output.is_copy || output.has_shared_copy) bytes *= 2; // The copy also keeps the block.
     if (index)
         if (const auto known = index->find(block.get()); known != index->end())
             return known->second.lock();
     // Live events wait only if one of them is large.
-    if (index && is_cached && bytes <= 2 * hub_.limits().page_bytes_max) {
+    if (index && is_cached && bytes <= 2 * limits_.page_bytes_max) {
         next_batch_.set(memory_use::response, bytes);
     } else if (!next_batch_.try_hold({memory_use::response, bytes})) {
         refused_bytes_ = bytes;
@@ -72,7 +76,7 @@ boost::asio::awaitable<void> reader_memory::wait(std::function<bool()> is_stoppe
     using duration = memory_budget::clock::duration;
     memory_charge& charge = page_ != nullptr ? *page_ : next_batch_;
     const duration patience =
-        page_ != nullptr ? charge.budget()->patience : duration(hub_.limits().outage_patience);
+        page_ != nullptr ? charge.budget()->patience : duration(limits_.outage_patience);
     const auto gives_up = [&](duration waited) { return waited >= patience || is_stopped(); };
     const memory_use use = page_ != nullptr ? use_of_page(refused_bytes_) : memory_use::response;
     const memory_demand demand{use, refused_bytes_};

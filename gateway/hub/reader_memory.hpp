@@ -4,20 +4,28 @@
 // reader drops a batch for which there is no room, waits, and then reads it again. Single thread.
 
 #include "base/memory_budget.hpp"
+#include "hub/common/hub_limits.hpp"
 #include "hub/common/sink.hpp"
-#include "hub/hub.hpp"
 
 #include <algorithm>
 #include <memory>
+#include <unordered_map>
 
 namespace streamld {
+
+/// For each block that a shard's connections are sending, its owner in the memory budget.
+using batch_index = std::unordered_map<const void*, std::weak_ptr<const void>>;
 
 class reader_memory {
 public:
     /// Returns null if no budget applies to the sink.
-    [[nodiscard]] static std::unique_ptr<reader_memory> create(hub& owner, const sink& output);
+    [[nodiscard]] static std::unique_ptr<reader_memory> create(
+        const hub_limits& limits, const std::shared_ptr<batch_index>& batches, const sink& output
+    );
 
-    reader_memory(hub& owner, const sink& output);
+    reader_memory(
+        const hub_limits& limits, const std::shared_ptr<batch_index>& batches, const sink& output
+    );
 
     /// Returns the pointer to pass to the sink, which gets the items from the index `from`. It is
     /// null if there is no room for them.
@@ -40,7 +48,7 @@ public:
     template <class Block>
     [[nodiscard]] bool counts(const Block& block) const noexcept {
         return page_ != nullptr ||
-               block.bytes(0, block.size()).size() > hub_.limits().page_bytes_max / 32;
+               block.bytes(0, block.size()).size() > limits_.page_bytes_max / 32;
     }
 
     /// Counts only what the sink has really taken.
@@ -59,7 +67,8 @@ private:
     [[nodiscard]] block_owner hold_batch(block_owner block, std::size_t bytes, bool is_cached);
     [[nodiscard]] bool hold_page(std::size_t bytes) noexcept;
 
-    hub& hub_;
+    const hub_limits& limits_;
+    const std::shared_ptr<batch_index>& batches_;
     const sink& sink_;
     memory_charge* const page_; // Null if the sink streams.
     memory_charge next_batch_;

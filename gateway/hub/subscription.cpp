@@ -170,7 +170,7 @@ staleness subscription::observe_staleness() {
 
 subscription::subscription(hub& owner, sink& output, read_kind kind, transport by, bool is_stale)
     : wakeup_(owner.shard_turn()), hub_(owner), sink_(output),
-      memory_(reader_memory::create(owner, output)), kind_(kind),
+      memory_(reader_memory::create(owner.limits(), owner.counted_batches, output)), kind_(kind),
       tracks_staleness_(output.reports_staleness() && !has_fixed_end(kind)),
       has_sent_stale_(is_stale), transport_(by) {
     // A live event costs each subscriber a plain call. The coroutine resumes only for other steps.

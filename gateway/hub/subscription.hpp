@@ -9,7 +9,6 @@
 #include "hub/hub.hpp"
 #include "hub/next_step.hpp"
 #include "hub/outage.hpp"
-#include "hub/reader_memory.hpp"
 
 namespace streamld {
 

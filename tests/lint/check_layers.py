@@ -6,7 +6,10 @@ from graphlib import TopologicalSorter
 
 from sources import ROOT, cpp_files, finish
 
-HUB = {"hub", "hub/pattern", "encoding", "metrics", "base", "store"}
+# Each directory of the hub may include those before it.
+HUB_LAYERS = ["hub/common", "hub/views", "hub/reads", "hub/live", "hub", "hub/stream", "hub/pattern"]
+BELOW_HUB = {"encoding", "metrics", "base", "store"}
+HUB = BELOW_HUB | set(HUB_LAYERS)
 BELOW_API = HUB | {"buckets", "delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
 EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
 BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
@@ -60,8 +63,7 @@ LAYERS = {
     "gateway/net": {"base", "metrics"},
     "gateway/http_client": {"net", "base"},
     "gateway/encoding": {"base", "store"},
-    "gateway/hub": {"encoding", "metrics", "base", "store"},
-    "gateway/hub/pattern": HUB,
+    **{f"gateway/{folder}": BELOW_HUB | set(HUB_LAYERS[:index]) for index, folder in enumerate(HUB_LAYERS)},
     "gateway/auth": {"base", "store"},
     "gateway/rules": {"store"},
     "gateway/retention": HUB | {"rules"},
@@ -223,6 +225,8 @@ def self_check():
         ("store/postgres/libpq/a.cpp", '"store/postgres/reader.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/sqlite/reader.hpp"'),
         ("store/postgres/reader.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/open/open_store.hpp"'),
+        ("gateway/hub/live/a.cpp", '"hub/hub.hpp"'), ("gateway/hub/reads/a.cpp", '"hub/live/a.hpp"'),
+        ("gateway/hub/hub.cpp", '"hub/stream/a.hpp"'), ("gateway/hub/common/a.hpp", '"hub/views/a.hpp"'),
         ("gateway/hub/hub.cpp", '"hub/pattern/a.hpp"'), ("gateway/encoding/a.cpp", '"hub/hub.hpp"'),
         ("gateway/config/a.cpp", '"server/a.hpp"'), ("gateway/server/a.cpp", '"cli/a.hpp"'),
         ("gateway/http_client/a.cpp", '"config/a.hpp"'), ("gateway/api/exchange/a.cpp", '"api/read/a.hpp"'),

@@ -39,7 +39,7 @@ MUTATIONS = [
     Mutation("follower-forgets-hint", "live/tail_follower.cpp",
              "} else if (!was_notified) {", "} else {"),
     Mutation("follower-gives-up", "live/tail_follower.cpp",
-             "co_await hub_.pause(backoff);", "break;"),
+             "co_await pauses_.pause(backoff);", "break;"),
     Mutation("block-of-any-epoch", "live/tail_follower.cpp",
              "if (!check_epoch(tail, block->epoch())) return;", "if (!tail.is_valid()) return;"),
     Mutation("fanout-forgets-all", "live/fanout.cpp",

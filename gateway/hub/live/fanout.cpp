@@ -1,7 +1,8 @@
 #include "hub/live/fanout.hpp"
 
 #include "base/log.hpp"
-#include "hub/hub.hpp"
+#include "hub/live/stale_streams.hpp"
+#include "hub/live/tail_follower.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -27,10 +28,10 @@ heads_of(std::span<const observer::committed_append> appends) {
 
 } // namespace
 
-std::size_t fanout::add(hub& shard) {
+std::size_t fanout::add(receiver shard, bool has_memory_limit) {
     const std::lock_guard lock{mutex_};
-    shards_.push_back(&shard);
-    has_memory_limit_ = shard.limits().memory != nullptr;
+    shards_.push_back(shard);
+    has_memory_limit_ = has_memory_limit;
     return shards_.size() - 1;
 }
 
@@ -74,8 +75,8 @@ void fanout::set_journal_observer(journal_observer* observer) {
 template <class Call>
 void fanout::post_to_shards(Call call) {
     const std::lock_guard lock{mutex_}; // A shard's loop lives as long as it is in the list.
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard, call] { call(*shard); });
+    for (const receiver& shard : shards_)
+        boost::asio::post(shard.loop, [shard, call] { call(shard); });
 }
 
 template <class Change>
@@ -127,10 +128,10 @@ void fanout::committed(std::span<const committed_append> appends) noexcept {
     for (std::size_t i = 0; i < by_shard.size(); ++i) {
         if (by_shard[i].empty()) continue;
         boost::asio::post(
-            shards_[i]->shard_turn().loop(),
-            [shard = shards_[i], blocks = std::move(by_shard[i])] {
+            shards_[i].loop,
+            [&follower = shards_[i].follower, blocks = std::move(by_shard[i])] {
                 for (const block_ptr& block : blocks)
-                    shard->follower.on_commit(block);
+                    follower.on_commit(block);
             }
         );
     }
@@ -146,7 +147,7 @@ void fanout::grown(std::vector<grown_stream> streams) noexcept {
     std::erase_if(streams, [this](const grown_stream& one) { return !is_followed(one.stream); });
     if (streams.empty()) return;
     const auto followed = std::make_shared<const std::vector<grown_stream>>(std::move(streams));
-    post_to_shards([followed](hub& shard) {
+    post_to_shards([followed](const receiver& shard) {
         for (const grown_stream& one : *followed)
             shard.follower.on_notification(one);
     });
@@ -154,7 +155,7 @@ void fanout::grown(std::vector<grown_stream> streams) noexcept {
 
 void fanout::look_at_all() noexcept {
     journal_advanced();
-    post_to_shards([](hub& shard) { shard.follower.on_lost_notifications(); });
+    post_to_shards([](const receiver& shard) { shard.follower.on_lost_notifications(); });
 }
 
 void fanout::journal_advanced() noexcept {
@@ -164,14 +165,16 @@ void fanout::journal_advanced() noexcept {
 
 void fanout::restored() noexcept {
     journal_advanced();
-    post_to_shards([](hub& shard) {
+    post_to_shards([](const receiver& shard) {
         shard.stale.on_restore();
         shard.follower.on_restore();
     });
 }
 
 void fanout::trimmed(const std::string& stream, offset_t horizon) {
-    post_to_shards([stream, horizon](hub& shard) { shard.follower.on_trim(stream, horizon); });
+    post_to_shards([stream, horizon](const receiver& shard) {
+        shard.follower.on_trim(stream, horizon);
+    });
 }
 
 void fanout::trouble(boost::system::error_code code, std::string_view what) noexcept {
@@ -183,7 +186,7 @@ void fanout::trouble(boost::system::error_code code, std::string_view what) noex
 
 void fanout::captures_inspected(const store::capture_list& captures) noexcept {
     if (captures_.update(captures))
-        post_to_shards([](hub& shard) { shard.stale.on_captures_changed(); });
+        post_to_shards([](const receiver& shard) { shard.stale.on_captures_changed(); });
 }
 
 name_set_ptr fanout::stale_copies() {
@@ -196,9 +199,9 @@ void fanout::set_stale_copies(std::vector<std::string> patterns) {
     const std::lock_guard lock{mutex_};
     if (current->patterns() == stale_copies_->patterns()) return;
     const auto previous = std::exchange(stale_copies_, current);
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard, previous, current] {
-            shard->stale.on_copies_changed(*previous, *current);
+    for (const receiver& shard : shards_)
+        boost::asio::post(shard.loop, [shard, previous, current] {
+            shard.stale.on_copies_changed(*previous, *current);
         });
 }
 

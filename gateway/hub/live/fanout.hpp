@@ -11,6 +11,7 @@
 #include "hub/live/capture_registry.hpp"
 #include "hub/live/commit_encoder.hpp"
 
+#include <boost/asio/io_context.hpp>
 #include <boost/container/small_vector.hpp>
 
 #include <atomic>
@@ -23,7 +24,8 @@
 
 namespace streamld {
 
-class hub;
+class stale_streams;
+class tail_follower;
 
 /// Is told when the journal may have grown, on the store's threads. hub/pattern/ implements it.
 class journal_observer {
@@ -38,8 +40,15 @@ protected:
 
 class fanout final : public store::store_observer {
 public:
+    /// The parts of a shard that receive the changes, on its loop.
+    struct receiver {
+        boost::asio::io_context& loop;
+        tail_follower& follower;
+        stale_streams& stale;
+    };
+
     /// A shard joins before any traffic; its index is what follow() names.
-    std::size_t add(hub& shard);
+    std::size_t add(receiver shard, bool has_memory_limit);
     /// Nothing is posted any more (before the hubs go).
     void close();
 
@@ -86,7 +95,7 @@ private:
     name_map<followed_stream> followed_;
     name_set_ptr stale_copies_ = std::make_shared<name_set>(std::vector<std::string>());
     journal_observer* journal_ = nullptr;
-    std::vector<hub*> shards_;
+    std::vector<receiver> shards_;
 };
 
 } // namespace streamld

@@ -1,7 +1,6 @@
 #include "hub/live/stale_streams.hpp"
 
 #include "base/covered_names.hpp"
-#include "hub/hub.hpp"
 #include "hub/live/fanout.hpp"
 
 namespace streamld {
@@ -15,16 +14,23 @@ bool is_stale_in(const store::capture_list& captures, std::string_view stream) n
 
 } // namespace
 
-stale_streams::stale_streams(hub& owner, fanout& group)
-    : hub_(owner), fanout_(group), captures_(group.captures().all()) {}
+stale_streams::stale_streams(
+    const mirrored_streams& mirrored,
+    fanout& group,
+    const tail_registry& tails,
+    frame_cache& feed_cache,
+    std::function<void()> notify_feeds
+)
+    : mirrored_(mirrored), fanout_(group), tails_(tails), feed_cache_(feed_cache),
+      notify_feeds_(std::move(notify_feeds)), captures_(group.captures().all()) {}
 
 bool stale_streams::has(std::string_view stream) const noexcept {
     return is_stale_in(*captures_, stream) ||
-           (hub_.limits().mirrored.has(stream) && fanout_.stale_copies()->has(stream));
+           (mirrored_.has(stream) && fanout_.stale_copies()->has(stream));
 }
 
 std::vector<std::string> stale_streams::copies(std::span<const std::string> among) const {
-    if (hub_.limits().mirrored.patterns.empty()) return {};
+    if (mirrored_.patterns.empty()) return {};
     return intersect_patterns(fanout_.stale_copies()->patterns(), among);
 }
 
@@ -49,10 +55,10 @@ bool stale_streams::has_any(const name_pattern& pattern, const name_set_ptr& gra
 
 void stale_streams::on_copies_changed(const name_set& previous, const name_set& current) {
     ++version_;
-    hub_.tails.for_each([&](stream_tail& tail) {
+    tails_.for_each([&](stream_tail& tail) {
         if (current.has(tail.stream()) != previous.has(tail.stream())) tail.notify_all();
     });
-    hub_.notify_feeds();
+    notify_feeds_();
 }
 
 void stale_streams::on_captures_changed() {
@@ -64,10 +70,10 @@ void stale_streams::on_captures_changed() {
     };
     if (std::ranges::equal(*previous, *captures_, is_same)) return;
     ++version_;
-    hub_.tails.for_each([&](stream_tail& tail) {
+    tails_.for_each([&](stream_tail& tail) {
         if (has(tail.stream()) != is_stale_in(*previous, tail.stream())) tail.notify_all();
     });
-    hub_.notify_feeds();
+    notify_feeds_();
 }
 
 /// `streamld capture --drop-history` installs the capture again. The removed events are private, so
@@ -78,11 +84,11 @@ void stale_streams::evict_reinstalled_captures(const store::capture_list& previo
         return before == nullptr || before->version != capture.version;
     };
     if (std::ranges::none_of(*captures_, is_reinstalled)) return;
-    hub_.tails.for_each([&](stream_tail& tail) {
+    tails_.for_each([&](stream_tail& tail) {
         const store::capture_status* const capture = captures_->find(tail.stream());
         if (capture != nullptr && is_reinstalled(*capture)) tail.drop_frames();
     });
-    hub_.feed_cache.evict_to(0);
+    feed_cache_.evict_to(0);
 }
 
 } // namespace streamld

@@ -3,16 +3,21 @@
 // changes. The hub owns it. Single thread.
 
 #include "base/name_set.hpp"
+#include "hub/common/mirrored_streams.hpp"
+#include "hub/live/tail_registry.hpp"
 #include "store/capture/status.hpp"
 
 namespace streamld {
 
-class fanout;
-class hub;
-
 class stale_streams {
 public:
-    stale_streams(hub& owner, fanout& group);
+    stale_streams(
+        const mirrored_streams& mirrored,
+        fanout& group,
+        const tail_registry& tails,
+        frame_cache& feed_cache,
+        std::function<void()> notify_feeds
+    );
 
     [[nodiscard]] bool has(std::string_view stream) const noexcept;
     /// Whether any granted stream of the pattern is stale.
@@ -37,8 +42,11 @@ public:
 private:
     void evict_reinstalled_captures(const store::capture_list& previous) noexcept;
 
-    hub& hub_;
+    const mirrored_streams& mirrored_;
     fanout& fanout_;
+    const tail_registry& tails_;
+    frame_cache& feed_cache_;
+    std::function<void()> notify_feeds_;
     std::shared_ptr<const store::capture_list> captures_;
     std::uint32_t version_ = 0;
 };

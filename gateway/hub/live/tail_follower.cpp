@@ -1,7 +1,5 @@
 #include "hub/live/tail_follower.hpp"
 
-#include "hub/hub.hpp"
-
 #include <boost/asio/post.hpp>
 #include <boost/scope_exit.hpp>
 
@@ -45,14 +43,14 @@ bool tail_follower::check_epoch(const stream_tail& tail, std::string_view epoch)
 }
 
 void tail_follower::invalidate(const std::string& stream) {
-    hub_.reads.forget_running_pages();
-    for (const auto& [format, tail] : hub_.tails.of(stream))
+    reads_.forget_running_pages();
+    for (const auto& [format, tail] : tails_.of(stream))
         tail->invalidate();
 }
 
 void tail_follower::on_restore() {
-    hub_.reads.forget_running_pages();
-    hub_.tails.for_each(&stream_tail::invalidate);
+    reads_.forget_running_pages();
+    tails_.for_each(&stream_tail::invalidate);
 }
 
 bool tail_follower::update_bounds(stream_tail& tail, const store::stream_bounds& bounds) {
@@ -95,11 +93,11 @@ boost::asio::awaitable<page_ptr> tail_follower::catch_up(stream_tail& tail, page
     const tail_view cached = tail.view();
     if (is_whole && cached.first <= cached.last && wanted.after < cached.first - 1)
         wanted.through = std::min(wanted.through, cached.first - 1);
-    const page_ptr page = co_await hub_.reads.page(wanted);
+    const page_ptr page = co_await reads_.page(wanted);
     const block_ptr& block = page->block;
     const bool is_dense = is_whole && block && block->first() > page->bounds.horizon;
     // Each reader of a shared page offers it, and the tail refuses a block that it has.
-    if (update_bounds(tail, page->bounds) && is_dense && hub_.tail_cache.has_room(block->memory()))
+    if (update_bounds(tail, page->bounds) && is_dense && cache_.has_room(block->memory()))
         if (!tail.prepend(block) && tail.extend(block) == tail_change::extended) tail.notify_all();
     co_return page;
 }
@@ -111,13 +109,13 @@ void tail_follower::request_read(stream_tail& tail, offset_t head, bool is_close
     tail.is_end_notified |= is_closed;
     ++tail.notifications;
     const tail_input input{tail.stream(), tail.format().input()};
-    if (running_.insert(input).second) hub_.queue.jobs().spawn("follow", follow(input));
+    if (running_.insert(input).second) reads_.queue().jobs().spawn("follow", follow(input));
 }
 
 void tail_follower::on_commit(const block_ptr& block) {
-    const auto& tails = hub_.tails.of(block->stream());
+    const auto& tails = tails_.of(block->stream());
     if (block->format().how == framing::stored) {
-        filter_batch events({hub_.rows, block->stream()}, *block);
+        filter_batch events({rows_, block->stream()}, *block);
         for (const auto& [format, tail] : tails)
             if (format.view) add_block(*tail, block, &events);
     } else if (const auto at = tails.find(block->format()); at != tails.end()) {
@@ -148,7 +146,7 @@ void tail_follower::add_block(stream_tail& tail, const block_ptr& block, filter_
 void tail_follower::on_notification(const store::store_observer::grown_stream& grown) {
     if (grown.is_deleted) return invalidate(grown.stream);
     view_input for_views;
-    for (const auto& [format, kept] : hub_.tails.of(grown.stream)) {
+    for (const auto& [format, kept] : tails_.of(grown.stream)) {
         stream_tail& tail = *kept;
         if (grown.page && !check_epoch(tail, grown.page->bounds.epoch)) continue;
         const bool has_news = !tail.view().is_placed || grown.head > tail.view().last ||
@@ -172,7 +170,7 @@ bool tail_follower::add_page(
     if (tail.format().view) {
         if (!for_views.block) {
             for_views.block = encode_input(tail, page, 0);
-            for_views.events.emplace(filter_batch::origin{hub_.rows, tail.stream()}, page.events);
+            for_views.events.emplace(filter_batch::origin{rows_, tail.stream()}, page.events);
         }
         tail.extend(for_views.block, &*for_views.events);
     } else if (!running_.contains({tail.stream(), tail.format().input()})) {
@@ -186,11 +184,11 @@ bool tail_follower::add_page(
 }
 
 void tail_follower::on_lost_notifications() {
-    hub_.tails.for_each([this](stream_tail& tail) { request_read(tail, store::offset_max); });
+    tails_.for_each([this](stream_tail& tail) { request_read(tail, store::offset_max); });
 }
 
 void tail_follower::on_trim(const std::string& stream, offset_t horizon) {
-    for (const auto& [format, tail] : hub_.tails.of(stream))
+    for (const auto& [format, tail] : tails_.of(stream))
         tail->bounds.horizon = std::max(tail->bounds.horizon, horizon);
 }
 
@@ -198,7 +196,7 @@ void tail_follower::on_trim(const std::string& stream, offset_t horizon) {
 std::vector<tail_follower::lagging_tail> tail_follower::lagging_tails(const tail_input& input
 ) const {
     std::vector<lagging_tail> lagging;
-    for (const auto& [format, tail] : hub_.tails.of(input.stream))
+    for (const auto& [format, tail] : tails_.of(input.stream))
         if (format.input() == input.format && tail->is_valid() && is_behind(*tail))
             lagging.push_back({tail->weak_from_this(), tail->view().last, tail->notifications});
     std::ranges::stable_sort(lagging, {}, &lagging_tail::last);
@@ -212,10 +210,10 @@ boost::asio::awaitable<void> tail_follower::follow(tail_input input) {
     };
     // The other views must receive the same notification before the first read begins.
     if (input.format.how == framing::stored)
-        co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
+        co_await boost::asio::post(reads_.queue().shard_turn().loop(), boost::asio::use_awaitable);
     constexpr std::chrono::milliseconds first_backoff{50};
     auto backoff = first_backoff;
-    while (!hub_.queue.is_closing()) {
+    while (!reads_.queue().is_closing()) {
         auto lagging = lagging_tails(input);
         if (lagging.empty()) break;
         try {
@@ -224,7 +222,7 @@ boost::asio::awaitable<void> tail_follower::follow(tail_input input) {
             continue;
         } catch (const store::error&) { // The store records its failures as incidents.
         }
-        co_await hub_.pause(backoff);
+        co_await pauses_.pause(backoff);
         backoff = std::min(backoff * 2, std::chrono::milliseconds{2000});
     }
 }
@@ -232,12 +230,12 @@ boost::asio::awaitable<void> tail_follower::follow(tail_input input) {
 /// Gives each tail one page. That takes a single read, unless the tails are more than a page apart.
 boost::asio::awaitable<void>
 tail_follower::read_pages(tail_input input, std::vector<lagging_tail> lagging) {
-    for (auto next = lagging.begin(); next != lagging.end() && !hub_.queue.is_closing();) {
+    for (auto next = lagging.begin(); next != lagging.end() && !reads_.queue().is_closing();) {
         const page_request wanted{input.stream, input.format, next->last};
-        const page_ptr page = co_await hub_.reads.live_page(wanted);
+        const page_ptr page = co_await reads_.live_page(wanted);
         std::optional<filter_batch> events;
         if (page->block && input.format.how == framing::stored)
-            events.emplace(filter_batch::origin{hub_.rows, input.stream}, *page->block);
+            events.emplace(filter_batch::origin{rows_, input.stream}, *page->block);
         const offset_t end = std::max(page->scanned, wanted.after + 1);
         for (; next != lagging.end() && next->last < end; ++next)
             advance_tail(*next, *page, events ? &*events : nullptr);

@@ -2,6 +2,7 @@
 // Keeps one shard's tails up to date. It receives commits and notifications from the fanout, and
 // reads the missing events from the store. The hub owns it. Single thread.
 
+#include "hub/common/pause_list.hpp"
 #include "hub/live/tail_registry.hpp"
 #include "hub/reads/shared_reads.hpp"
 #include "store/backend/observer.hpp"
@@ -10,15 +11,20 @@
 
 namespace streamld {
 
-class hub;
-
 /// The request for a reader's next page. `round_end` is for a conflated reader.
 [[nodiscard]] page_request
 next_page(const stream_tail& tail, const cursor& reader, std::string key, offset_t round_end = 0);
 
 class tail_follower {
 public:
-    explicit tail_follower(hub& owner) noexcept : hub_(owner) {}
+    tail_follower(
+        shared_reads& reads,
+        const tail_registry& tails,
+        const frame_cache& cache,
+        row_numbers& rows,
+        pause_list& pauses
+    ) noexcept
+        : reads_(reads), tails_(tails), cache_(cache), rows_(rows), pauses_(pauses) {}
 
     void on_commit(const block_ptr& block);
     void on_notification(const store::store_observer::grown_stream& grown);
@@ -53,7 +59,11 @@ private:
     boost::asio::awaitable<void> read_pages(tail_input input, std::vector<lagging_tail> lagging);
     void advance_tail(const lagging_tail& lagging, const frame_page& page, filter_batch* events);
 
-    hub& hub_;
+    shared_reads& reads_;
+    const tail_registry& tails_;
+    const frame_cache& cache_;
+    row_numbers& rows_;
+    pause_list& pauses_;
     std::set<tail_input> running_;
 };
 

@@ -63,6 +63,8 @@ public:
         ahead_.clear();
     }
 
+    [[nodiscard]] read_queue& queue() const noexcept { return queue_; }
+
     void expire_read_ahead() noexcept { ahead_.expire(); }
 
     /// The read is not shared.

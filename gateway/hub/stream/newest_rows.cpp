@@ -14,11 +14,12 @@ constexpr std::size_t recent_events_max = 16'384;
 constexpr std::size_t depth_growth = 8;
 
 struct row_search {
-    hub& owner;
+    latest_reads& reads;
+    const hub_limits& limits;
     const store::stream_info& table;
     const view_options& view;
     std::size_t depth = 0; // The number of events that the next index passes.
-    store::deadline_t deadline = read_deadline(owner.limits());
+    store::deadline_t deadline = read_deadline(limits);
 
     [[nodiscard]] store::read_request request_after(offset_t after) const {
         if (std::chrono::steady_clock::now() >= deadline)
@@ -31,9 +32,7 @@ struct row_search {
         const bool is_recent = depth <= recent_events_max && view.keys.empty();
         std::size_t recent = is_recent ? std::exchange(depth, depth * depth_growth) : 0;
         for (offset_t after = table.bounds.floor();; recent = 0) {
-            auto search = owner.reads.latest().index_of(
-                request_after(after), key_selection::of(&view), recent
-            );
+            auto search = reads.index_of(request_after(after), key_selection::of(&view), recent);
             latest_reads::index_ptr index = co_await std::move(search);
             if (index->bounds.epoch != table.bounds.epoch) co_return nullptr;
             // The index of a huge table has only its oldest rows.
@@ -49,10 +48,9 @@ struct row_search {
         while (after < end) {
             store::read_request request = request_after(after);
             request.events_max = rows;
-            request.bytes_max = owner.limits().page_bytes_max;
-            auto reading = owner.reads.latest().search_and_read(
-                std::move(request), false, key_selection::of(&view)
-            );
+            request.bytes_max = limits.page_bytes_max;
+            auto reading =
+                reads.search_and_read(std::move(request), false, key_selection::of(&view));
             const store::event_page page = co_await std::move(reading);
             for (const store::event_view& row : page.events)
                 if (row.offset <= end && !is_tombstone(row) && view.matches(row))
@@ -65,10 +63,15 @@ struct row_search {
 
 } // namespace
 
-boost::asio::awaitable<newest_rows>
-find_newest_rows(hub& owner, store::stream_info table, view_options view, std::size_t count) {
+boost::asio::awaitable<newest_rows> find_newest_rows(
+    latest_reads& reads,
+    const hub_limits& limits,
+    store::stream_info table,
+    view_options view,
+    std::size_t count
+) {
     const offset_t floor = table.bounds.floor();
-    row_search search{owner, table, view, count + count / 2 + 16};
+    row_search search{reads, limits, table, view, count + count / 2 + 16};
     latest_reads::index_ptr index;
     newest_rows found{table.bounds.head};
     offset_t end = table.bounds.head; // The rows after it have been counted.
@@ -78,7 +81,7 @@ find_newest_rows(hub& owner, store::stream_info table, view_options view, std::s
             // The reader gets a gap, because it has the previous epoch.
             if (!index) co_return found;
         }
-        rows = std::min(rows, owner.limits().page_events_max);
+        rows = std::min(rows, limits.page_events_max);
         const offset_t after =
             std::max({index->offsets.before_last(end, rows), index->after, floor});
         const std::vector<offset_t> matches = co_await search.read_matches(after, end, rows);

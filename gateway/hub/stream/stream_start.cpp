@@ -97,8 +97,9 @@ boost::asio::awaitable<void> locate_start(hub& owner, opening& found, const open
         found.bounds = co_await owner.reads.bounds(request.stream);
         const store::stream_info table{request.stream, found.bounds};
         const auto count = static_cast<std::size_t>(*request.newest_rows);
-        const newest_rows rows =
-            co_await find_newest_rows(owner, table, *request.format.view, count);
+        const newest_rows rows = co_await find_newest_rows(
+            owner.reads.latest(), owner.limits(), table, *request.format.view, count
+        );
         found.after = rows.after;
         found.has_all_newest_rows = rows.count == count;
         found.latest_through = found.bounds.head;
