@@ -1,12 +1,12 @@
 #include "api/routes.hpp"
 
-#include "api/doctor.hpp"
 #include "api/durable/handlers.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/subscribe_request.hpp"
+#include "api/resources/doctor.hpp"
 #include "base/char_set.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"

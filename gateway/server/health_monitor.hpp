@@ -3,7 +3,7 @@
 // no client tries that work again. It logs when a problem begins and ends. While there is no
 // incident, it does not use the store. One per process, on the main thread's loop.
 
-#include "api/incident_problems.hpp"
+#include "api/status/incident_problems.hpp"
 #include "base/periodic_task.hpp"
 #include "store/backend/store_health.hpp"
 

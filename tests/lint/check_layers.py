@@ -12,9 +12,10 @@ BELOW_HUB = {"encoding", "metrics", "base", "store"}
 HUB = BELOW_HUB | set(HUB_LAYERS)
 BELOW_API = HUB | {"buckets", "delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
 EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
-BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
-HANDLERS = {"api/streams", "api/http_reads", "api/websocket", "api/site", "api/durable"}
-BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
+ADMITTED = EXCHANGE | {"api/publish", "api/read"}
+SUBJECTS_OF_API = {f"api/{name}" for name in "streams rules status http_reads websocket durable site".split()}
+BELOW_RESOURCES = ADMITTED | SUBJECTS_OF_API
+BELOW_CONFIG = BELOW_RESOURCES | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
 
@@ -77,8 +78,9 @@ LAYERS = {
     "gateway/api/exchange": EXCHANGE,
     "gateway/api/publish": EXCHANGE,
     "gateway/api/read": EXCHANGE,
-    **{f"gateway/{folder}": BELOW_HANDLERS for folder in HANDLERS},
-    "gateway/api": BELOW_HANDLERS | HANDLERS,
+    **{f"gateway/{folder}": ADMITTED for folder in SUBJECTS_OF_API},
+    "gateway/api/resources": BELOW_RESOURCES,
+    "gateway/api": BELOW_RESOURCES | {"api/resources"},
     "gateway/config": BELOW_CONFIG,
     "gateway/server": BELOW_CONFIG | {"config"},
     "gateway/cli/common": BELOW_CLI,
@@ -221,6 +223,7 @@ def self_check():
         ("gateway/server/app.cpp", '"store/sqlite/engine.hpp"'), ("gateway/main.cpp", "<libpq-fe.h>"),
         ("gateway/auth/jwt.cpp", "<openssl/evp.h>"), ("gateway/auth/jwt_key.hpp", "<openssl/evp.h>"),
         ("gateway/api/exchange/a.cpp", '"api/session.hpp"'), ("gateway/api/http_reads/a.cpp", '"api/site/site.hpp"'),
+        ("gateway/api/durable/a.cpp", '"api/resources/a.hpp"'), ("gateway/api/resources/a.cpp", '"api/routes.hpp"'),
         ("gateway/api/streams/a.cpp", '"api/http_reads/a.hpp"'), ("gateway/hub/hub.cpp", '"api/read/live_read.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/postgres/reader.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/sqlite/reader.hpp"'),

@@ -1,6 +1,6 @@
 // PUT /streams/{s}/consumers/{c}
 
-#include "api/streams/consumer_save.hpp"
+#include "api/resources/consumers.hpp"
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"

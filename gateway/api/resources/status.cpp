@@ -2,7 +2,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/status_checks.hpp"
+#include "api/status/status_checks.hpp"
 #include "auth/digest.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"

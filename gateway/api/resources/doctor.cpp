@@ -1,7 +1,7 @@
 // GET /doctor/echo and /doctor/stream: what `streamld doctor` measures proxies with. They tell what
 // has arrived here and send events by the clock; no stream is touched, nor the store.
 
-#include "api/doctor.hpp"
+#include "api/resources/doctor.hpp"
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"

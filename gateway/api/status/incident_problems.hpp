@@ -2,7 +2,7 @@
 // Describes the store's incidents as problems with a cause and a remedy
 // (docs/operations/monitoring.md). Pure; any thread.
 
-#include "api/status_checks.hpp"
+#include "api/status/status_checks.hpp"
 #include "store/backend/incident_list.hpp"
 
 #include <vector>

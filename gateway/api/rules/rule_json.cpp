@@ -1,8 +1,8 @@
-#include "api/streams/rule_json.hpp"
+#include "api/rules/rule_json.hpp"
 
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
-#include "api/streams/rule_requests.hpp"
+#include "api/rules/rule_requests.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"

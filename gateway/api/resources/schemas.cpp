@@ -5,7 +5,7 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
-#include "api/streams/rule_requests.hpp"
+#include "api/rules/rule_requests.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "schemas/schema_registry.hpp"

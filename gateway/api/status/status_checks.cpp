@@ -1,6 +1,6 @@
-#include "api/status_checks.hpp"
+#include "api/status/status_checks.hpp"
 
-#include "api/incident_problems.hpp"
+#include "api/status/incident_problems.hpp"
 #include "auth/policy.hpp"
 #include "base/moment.hpp"
 #include "base/split.hpp"

@@ -1,4 +1,4 @@
-#include "api/streams/rule_requests.hpp"
+#include "api/rules/rule_requests.hpp"
 
 #include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"

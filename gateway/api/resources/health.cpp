@@ -4,7 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/services/watched_streams.hpp"
-#include "api/status_checks.hpp"
+#include "api/status/status_checks.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
 #include "mirror/status.hpp"

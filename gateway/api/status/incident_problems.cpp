@@ -1,4 +1,4 @@
-#include "api/incident_problems.hpp"
+#include "api/status/incident_problems.hpp"
 
 #include "auth/policy.hpp"
 
