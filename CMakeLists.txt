@@ -276,7 +276,7 @@ streamld_sources(streamld_gateway -O2 gateway base metrics net net/http2 encodin
 streamld_sources(streamld_gateway -O2 gateway/net websocket)
 streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publish read http_reads websocket status resources)
 streamld_sources(streamld_gateway -O1 gateway api/streams api/rules api/durable auth mirror schemas schemas/checker)
-streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site cli cli/common cli/client cli/doctor cli/store)
+streamld_sources(streamld_gateway -Og gateway config server retention http_client cli cli/common cli/client cli/doctor cli/store)
 if(STREAMLD_SANITIZE)
   # Sanitizers need minutes to instrument the functions that have gnu::flatten, so it becomes an attribute without effect.
   target_compile_definitions(streamld_gateway PRIVATE flatten=unused)

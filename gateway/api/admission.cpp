@@ -1,16 +1,17 @@
 #include "api/admission.hpp"
 
-#include "api/durable/handlers.hpp"
+#include "api/durable/wire.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/exchange/key_wait.hpp"
 #include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/event_broker.hpp"
 #include "api/publish/streaming_publish.hpp"
 #include "api/publish/webhook.hpp"
+#include "api/routes.hpp"
 #include "base/ascii.hpp"
 #include "base/concat.hpp"
 #include "base/split.hpp"
@@ -65,39 +66,13 @@ void require_local_client(const exchange& request) {
     );
 }
 
-/// Host and Origin (docs/reference/authentication.md). A browser tells both; nobody else has to.
-auth::origin_verdict guard(exchange& request) {
-    const auto& limits = request.shard.settings;
-    const auto rules = limits.access_rules();
-    const auto& head = request.request();
-    const auto host = head.find("Host");
-    auto origin = head.find("Origin");
-    if (origin && head.count("Origin") == 1 && has_broker_origin(head)) origin.reset();
-    const bool is_for_anyone = is_operation(head.path);
-    if (!limits.allowed_origins.empty()) request.common_headers.emplace_back("Vary", "Origin");
-    const auto verdict = auth::judge_origin(origin, host, rules);
-    request.asked_by = verdict;
-    if (verdict == auth::origin_verdict::listed) allow_reading(request, *origin, rules);
-    if (request.shared.authenticator.is_open() && (!is_for_anyone || head.path == "/metrics"))
-        require_local_client(request);
-    if (origin && head.count("Origin") > 1)
-        throw problem(kind::invalid_request, "the request has more than one Origin header");
-    if (verdict == auth::origin_verdict::refused && !is_for_anyone)
-        throw problem(
-            kind::forbidden,
-            "the origin " + api::quote_input(origin.value_or("")) +
-                " is not allowed (CORS); add it to the gateway's --allow-origin"
-        );
-    return verdict;
-}
-
 net::response options_answer(const std::string& allow) {
     net::response answer(204);
     answer.set("Allow", allow);
     return answer;
 }
 
-/// For a path that does not exist, too: else the page could not read the 404 of its request.
+/// An unknown path also gets this response, so that the page can read the 404 of its request.
 net::response preflight_answer(const exchange& request) {
     auth::preflight asked;
     asked.headers = request.header("Access-Control-Request-Headers").value_or("");
@@ -121,42 +96,18 @@ problem unknown_method(std::string_view method, std::string_view path, const std
     return refusal;
 }
 
-/// `curl -T -` sends PUT, so a streaming publish accepts that method in place of POST.
-route_match find_api_route(const exchange& request) {
+route_match find_any_route(exchange& request) {
     const std::string_view method = request.request().method;
+    const std::string& mount = request.shard.settings.durable_path;
+    if (is_below(request.path(), mount)) {
+        durable::add_common_headers(request);
+        return find_durable_route(method, request.path(), mount);
+    }
     if (method == "PUT" && is_streaming_publish(request)) {
         auto found = find_route("POST", request.path());
-        if (found.row != nullptr && found.row->answer == &publish_events) return found;
+        if (found.row != nullptr && found.row->has(trait::accepts_streaming_put)) return found;
     }
     return find_route(method, request.path());
-}
-
-void check_right(exchange& request, const route& row) {
-    if (row.answer == &publish_events) request.webhook = find_webhook(request);
-    if (request.shared.authenticator.is_open()) return;
-    if (row.needed == auth::right::public_ || row.needed == auth::right::by_handler) return;
-    request.needed = row.needed;
-    request.rights = identify(
-        request, request.is_event_stream() ? ticket_rule::event_stream : ticket_rule::never
-    );
-    if (request.rights.is_anonymous() && request.webhook != nullptr)
-        request.rights = access(nullptr);
-    const bool is_signed_only = request.webhook != nullptr && !request.rights.is_known();
-    const bool has_token = request.rights.is_known() && !request.rights.is_anonymous();
-    if (!has_token && request.webhook == nullptr && has_webhook_signature(request))
-        request.ignored_credential = "the webhook signature was ignored, because no line of "
-                                     "--webhooks has its scheme and matches the stream";
-    if (!is_signed_only) request.rights.require(row.needed, request.stream());
-}
-
-/// A CloudEvents broker asks whether it may publish, and the answer depends on its token.
-std::optional<net::response> validate_broker(exchange& request) {
-    const auto origin = request.header("WebHook-Request-Origin");
-    if (!origin) return std::nullopt;
-    const route_match found = find_route("POST", request.path());
-    if (found.row == nullptr || found.row->answer != &publish_events) return std::nullopt;
-    identify(request, ticket_rule::never).require(auth::right::publish, found.names.front());
-    return allow_broker(*origin);
 }
 
 /// The connection holds its place among those of its address until it ends.
@@ -186,12 +137,6 @@ void check_room(exchange& request) {
     check_address(request);
 }
 
-/// A file ignores its query, because pages add one such as ?v=2 to bypass caches.
-bool serves_file(const route& row) noexcept {
-    return row.answer == &get_module || row.answer == &get_asset || row.answer == &get_example;
-}
-
-/// Durable Streams lets clients add parameters of their own.
 parameters known_parameters(std::string_view query, const route& row) {
     std::string known;
     while (!query.empty()) {
@@ -202,7 +147,7 @@ parameters known_parameters(std::string_view query, const route& row) {
     return {known, row.query_names};
 }
 
-/// The first of that name; the others may be what is wrong with the head.
+/// Returns the first header of that name, because a repetition may be the fault of the head.
 std::optional<std::string_view> find_header(std::string_view head, std::string_view name) {
     while (!head.empty()) {
         std::string_view line = take_part(head, '\n');
@@ -220,26 +165,55 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     return auth::cors_headers(*origin, rules);
 }
 
-[[gnu::noinline]] admission admit(exchange& request) {
-    const auto& head = request.request();
+[[gnu::noinline]] void check_origin(exchange& request) {
     request.is_for_one_caller = is_for_one_caller(request);
-    const auto verdict = guard(request);
-    if (head.target == "*") // OPTIONS only; the parser lets no other method through.
-        return {nullptr, options_answer("GET, HEAD, POST, PUT, DELETE, OPTIONS")};
-    if (head.method == "OPTIONS" && verdict == auth::origin_verdict::listed &&
+    const auto& limits = request.shard.settings;
+    const auto rules = limits.access_rules();
+    const auto& head = request.request();
+    const auto host = head.find("Host");
+    auto origin = head.find("Origin");
+    if (origin && head.count("Origin") == 1 && has_broker_origin(head)) origin.reset();
+    const bool is_for_anyone = is_operation(head.path);
+    if (!limits.allowed_origins.empty()) request.common_headers.emplace_back("Vary", "Origin");
+    const auto verdict = auth::judge_origin(origin, host, rules);
+    request.asked_by = verdict;
+    if (verdict == auth::origin_verdict::listed) allow_reading(request, *origin, rules);
+    if (request.shared.authenticator.is_open() && (!is_for_anyone || head.path == "/metrics"))
+        require_local_client(request);
+    if (origin && head.count("Origin") > 1)
+        throw problem(kind::invalid_request, "the request has more than one Origin header");
+    if (verdict == auth::origin_verdict::refused && !is_for_anyone)
+        throw problem(
+            kind::forbidden,
+            "the origin " + api::quote_input(origin.value_or("")) +
+                " is not allowed (CORS); add it to the gateway's --allow-origin"
+        );
+}
+
+boost::asio::awaitable<net::response> answer_options(exchange& request) {
+    if (request.request().target == "*")
+        co_return options_answer("GET, HEAD, POST, PUT, DELETE, OPTIONS");
+    if (request.asked_by == auth::origin_verdict::listed &&
         request.header("Access-Control-Request-Method"))
-        return {nullptr, preflight_answer(request)};
-    const auto& mount = request.shard.settings.durable_path;
-    const bool is_durable = is_below(head.path, mount);
-    if (is_durable) durable::add_common_headers(request);
-    auto found = is_durable ? find_durable_route(head.method, request.path(), mount)
-                            : find_api_route(request);
-    if (head.method == "OPTIONS") {
-        auto validation = is_durable ? std::nullopt : validate_broker(request);
-        return {nullptr, validation.value_or(options_answer(found.allow))};
-    }
+        co_return preflight_answer(request);
+    const std::string allow = find_any_route(request).allow;
+    // A CloudEvents broker asks whether it may publish, and the answer depends on its token.
+    const auto broker = request.header("WebHook-Request-Origin");
+    if (!broker || is_below(request.path(), request.shard.settings.durable_path))
+        co_return options_answer(allow);
+    const route_match found = find_route("POST", request.path());
+    if (found.row == nullptr || !found.row->has(trait::accepts_webhooks))
+        co_return options_answer(allow);
+    const access rights = co_await authenticate(request, ticket_rule::never);
+    rights.require(right::publish, found.names.front());
+    co_return allow_broker(*broker);
+}
+
+[[gnu::noinline]] const route& match_route(exchange& request) {
+    const net::request& head = request.request();
+    route_match found = find_any_route(request);
     if (found.row == nullptr) throw unknown_method(head.method, request.path(), found.allow);
-    const auto& row = *found.row;
+    const route& row = *found.row;
     request.method = row.method;
     request.pattern = row.pattern;
     request.is_head = head.method == "HEAD";
@@ -247,19 +221,42 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     request.names.clear();
     for (std::string& name : found.names)
         request.names.push_back(std::move(name));
-    if (!row.offers.empty())
-        request.accepted =
-            negotiate(joined_header(head, "Accept"), offers_of(row, request.raw_query()));
-    check_right(request, row);
+    if (row.offers != nullptr)
+        request.accepted = negotiate(joined_header(head, "Accept"), row.offers(head.query));
+    return row;
+}
+
+[[gnu::noinline]] auth::pending_fetch
+authorize(exchange& request, const route& row, bool may_wait) {
+    auth::pending_fetch fetch;
+    if (row.has(trait::accepts_webhooks)) request.webhook = find_webhook(request);
+    if (request.shared.authenticator.is_open()) return fetch;
+    if (row.needed == right::public_ || row.needed == right::by_handler) return fetch;
+    request.needed = row.needed;
+    const auto tickets = request.is_event_stream() ? ticket_rule::event_stream : ticket_rule::never;
+    request.rights = identify(request, tickets, may_wait ? &fetch : nullptr);
+    if (fetch.source) return fetch;
+    if (request.rights.is_anonymous() && request.webhook != nullptr)
+        request.rights = access(nullptr);
+    const bool is_signed_only = request.webhook != nullptr && !request.rights.is_known();
+    const bool has_token = request.rights.is_known() && !request.rights.is_anonymous();
+    if (!has_token && request.webhook == nullptr && has_webhook_signature(request))
+        request.ignored_credential = "the webhook signature was ignored, because no line of "
+                                     "--webhooks has its scheme and matches the stream";
+    if (!is_signed_only) request.rights.require(row.needed, request.stream());
+    return fetch;
+}
+
+[[gnu::noinline]] void check_limits(exchange& request, const route& row) {
     if (row.is_write()) refuse_on_replica(request.shard);
-    if (row.needed == auth::right::publish && !request.names.empty())
+    if (row.needed == right::publish && !request.names.empty())
         refuse_mirrored(request.shard, request.names.front());
     check_room(request);
-    if (row.is_new_work) refuse_while_draining(request, "work");
-    if (head.query.empty() || serves_file(row)) return {&row, std::nullopt};
-    request.query = is_durable ? known_parameters(request.raw_query(), row)
-                               : parameters(request.raw_query(), row.query_names);
-    return {&row, std::nullopt};
+    if (row.has(trait::refused_in_drain)) refuse_while_draining(request, "work");
+    const std::string_view query = request.raw_query();
+    if (query.empty() || row.has(trait::ignores_query)) return;
+    request.query = row.has(trait::ignores_unknown_parameters) ? known_parameters(query, row)
+                                                               : parameters(query, row.query_names);
 }
 
 } // namespace streamld::api

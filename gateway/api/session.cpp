@@ -7,6 +7,7 @@
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
 #include "api/http/problem.hpp"
+#include "api/routes.hpp"
 #include "net/http2/connection.hpp"
 
 #include <exception>
@@ -75,57 +76,61 @@ send_failure(exchange& request, std::exception_ptr failure) {
     co_return false;
 }
 
-/// Monitoring and the dashboard's files do not depend on the memory budget. The margin is for the
-/// fields around events that were too few to count.
-bool is_uncounted_response(const exchange& request, const route& row, const net::response& answer) {
-    const memory_charge& memory = request.http->memory();
-    return memory.counts(answer.body.size() / 2) && memory.bytes() == 0 && row.method == "GET" &&
-           row.needed != auth::right::public_ && row.needed != auth::right::monitor;
+/// Runs a repeatable handler. If its response exceeds the memory budget, this drops the response,
+/// waits for that much memory, and runs the handler again. A waiter thus holds no memory.
+[[gnu::noinline]] answer_t run_within_budget(exchange& request, const route& row) {
+    for (;;) {
+        memory_demand missing;
+        try {
+            auto answer = co_await row.answer(request);
+            // The margin is for the fields around events that were too few to count.
+            if (answer && request.http && request.http->memory().bytes() == 0 &&
+                request.http->memory().counts(answer->body.size() / 2))
+                require_response_memory(request, answer->body.size());
+            co_return answer;
+        } catch (const memory_needed& needed) {
+            missing = needed.demand;
+        }
+        request.http->memory().release();
+        const bool has_memory = co_await request.http->hold_memory(missing);
+        if (!has_memory) throw memory_refusal(request);
+        // The handler may have added headers, and the token may have expired during the wait.
+        request.common_headers.clear();
+        check_origin(request);
+        authorize(request, match_route(request), /*may_wait=*/false);
+        check_limits(request, row);
+        if (must_wait_for_revocations(request)) co_await wait_for_revocations(request);
+    }
 }
 
-[[gnu::noinline]] boost::asio::awaitable<bool>
-retry_with_memory(exchange& request, memory_demand demand);
-
-/// From the head that was read to its answer. True: go on with the next head.
+/// The path of every request, from its head to its response. Returns true if the connection can
+/// read another request.
 [[gnu::flatten]] boost::asio::awaitable<bool> answer_request(exchange& request) {
-    auth::pending_fetch fetch;
-    memory_demand missing;
     std::exception_ptr failure;
     try {
-        auto admitted = admit(request);
-        if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
+        check_origin(request);
+        if (request.request().method == "OPTIONS")
+            co_return send_response(request, co_await answer_options(request));
+        const route& row = match_route(request);
+        if (const auto fetch = authorize(request, row, /*may_wait=*/true); fetch.source) {
+            co_await wait_for_keys(request.shard, fetch);
+            authorize(request, row, /*may_wait=*/false);
+        }
+        check_limits(request, row);
         if (must_wait_for_revocations(request)) co_await wait_for_revocations(request);
-        if (request.method == "DELETE")
+        if (row.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
-        auto answer = co_await admitted.row->answer(request);
-        if (answer && request.http && is_uncounted_response(request, *admitted.row, *answer))
-            require_response_memory(request, answer->body.size());
+        auto handling = row.is_repeatable() ? run_within_budget(request, row) : row.answer(request);
+        auto answer = co_await std::move(handling);
+        if (!answer) co_return request.http && !request.http->is_streaming();
         // An outage may have delayed the read.
-        if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
+        if (must_wait_for_revocations(request) && !row.is_write())
             co_await wait_for_revocations(request);
-        if (answer) co_return send_response(request, std::move(*answer));
-        co_return request.http && !request.http->is_streaming();
-    } catch (const keys_pending& pending) {
-        fetch = pending.fetch;
-    } catch (const memory_needed& needed) {
-        missing = needed.demand;
+        co_return send_response(request, std::move(*answer));
     } catch (...) {
         failure = std::current_exception();
     }
-    if (failure) co_return co_await send_failure(request, failure);
-    if (missing.bytes > 0) co_return co_await retry_with_memory(request, missing);
-    co_await wait_for_keys(request.shard, std::move(fetch));
-    request.has_waited_for_keys = true;
-    request.common_headers.clear();
-    co_return co_await answer_request(request);
-}
-
-boost::asio::awaitable<bool> retry_with_memory(exchange& request, memory_demand demand) {
-    request.http->memory().release(); // Waiters that hold memory could block each other.
-    const bool has_memory = co_await request.http->hold_memory(demand);
-    if (!has_memory) co_return send_response(request, memory_refusal(request).to_response());
-    request.common_headers.clear();
-    co_return co_await answer_request(request);
+    co_return co_await send_failure(request, failure);
 }
 
 /// What the requests of one connection have in common.

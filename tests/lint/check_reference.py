@@ -50,7 +50,8 @@ def without_placeholder_names(endpoint: str) -> str:
 
 
 def endpoints() -> set[str]:
-    rows = find("gateway/api/routes.cpp", r'\{("[A-Z]+",\s*"[^"]+")')
+    sources = "".join(file.read_text() for file in (ROOT / "gateway/api/resources").glob("*.cpp"))
+    rows = re.findall(r'\broute\(\s*("[A-Z]+",\s*"[^"]+")', sources)
     routes = [json.loads(f"[{row}]") for row in rows]
     # The manual shows the Durable Streams routes under the path /ds.
     return {without_placeholder_names(f"{method} {path}".replace("{durable}", "/ds"))

@@ -1,6 +1,5 @@
 #include "api/durable/wire.hpp"
 
-#include "api/durable/handlers.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/http/parameters.hpp"
 #include "base/ascii.hpp"

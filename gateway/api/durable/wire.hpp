@@ -1,8 +1,7 @@
 #pragma once
 // The protocol's words: offsets, cursors, and the headers that tell a place. Any thread.
 
-#include "net/request.hpp"
-#include "net/response.hpp"
+#include "api/exchange/exchange.hpp"
 #include "store/cursor_verdict.hpp"
 
 #include <optional>
@@ -32,5 +31,8 @@ void tell_place(net::response& answer, const store::stream_bounds& bounds, store
 
 /// An answer without a body that tells the head.
 [[nodiscard]] net::response answer_at_head(int status, const store::stream_bounds& bounds);
+
+/// Adds the headers that every response of the protocol has, including errors.
+void add_common_headers(exchange& request);
 
 } // namespace streamld::api::durable

@@ -2,7 +2,6 @@
 
 #include "api/exchange/credential.hpp"
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/digest.hpp"
@@ -66,30 +65,39 @@ problem token_required(bool is_anonymous, std::string_view stream) {
         .with_anonymous_access();
 }
 
-/// Throws if the token may turn out to be valid once the gateway has loaded keys or revocations.
-void require_keys(const exchange& request, const auth::rejection& rejected) {
-    if (rejected.fetch.source && !request.has_waited_for_keys) throw keys_pending(rejected.fetch);
+/// Returns true if `fetch` has taken a fetch of keys that may make the token valid. Otherwise, it
+/// throws if the gateway cannot verify the token at the moment.
+bool awaits_keys(const auth::rejection& rejected, auth::pending_fetch* fetch) {
+    if (rejected.fetch.source && fetch != nullptr) {
+        *fetch = rejected.fetch;
+        return true;
+    }
     if (rejected.is_temporary)
         throw problem(kind::store_unavailable, std::string(rejected.detail))
             .with_log_reason("token not verified: " + rejected.reason);
+    return false;
 }
 
-access by_ticket(const exchange& request, const std::string& ticket, ticket_rule rule) {
+access by_ticket(
+    const exchange& request, const std::string& ticket, ticket_rule rule, auth::pending_fetch* fetch
+) {
     if (rule == ticket_rule::never)
         throw no_ticket().with_log_reason("ticket rejected: it is only for SSE and WebSocket");
     auto shown = request.shared.tickets.show(ticket, is_return(request, rule));
     if (shown.allowed) return access(std::move(shown.allowed), std::move(shown.place));
-    require_keys(request, shown.rejected);
+    if (awaits_keys(shown.rejected, fetch)) return access(nullptr);
     throw no_ticket().with_log_reason("ticket rejected: " + shown.rejected.reason);
 }
 
-access by_token(const exchange& request, const credential& shown, ticket_rule rule) {
+access by_token(
+    const exchange& request, const credential& shown, ticket_rule rule, auth::pending_fetch* fetch
+) {
     auth::rejection rejected;
     // For a waiting subscriber, a copy of the token would only cost memory.
     auto* const memo = request.needed == auth::right::publish ? request.last_token : nullptr;
     if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected, memo))
         return access(std::move(allowed));
-    require_keys(request, rejected);
+    if (awaits_keys(rejected, fetch)) return access(nullptr);
     const bool is_websocket =
         rule == ticket_rule::websocket || rule == ticket_rule::resumed_websocket;
     // An old cookie must not keep out whoever will show a token in the first message.
@@ -198,22 +206,21 @@ std::optional<ending> access::why_ended() const noexcept {
     return std::nullopt;
 }
 
-access identify(exchange& request, ticket_rule tickets) {
+access identify(exchange& request, ticket_rule tickets, auth::pending_fetch* fetch) {
     using place = credential::place;
     if (request.shared.authenticator.is_open()) return {};
     const credential shown = find_credential(request);
     if (shown.stands_in == place::nowhere || shown.stands_in == place::anonymous)
         return without_credential(request, shown);
     if (shown.stands_in == place::proxy) return by_proxy_user(request, shown.text);
-    if (shown.stands_in == place::ticket) return by_ticket(request, shown.text, tickets);
-    return by_token(request, shown, tickets);
+    if (shown.stands_in == place::ticket) return by_ticket(request, shown.text, tickets, fetch);
+    return by_token(request, shown, tickets, fetch);
 }
 
 void reauthorize(exchange& request) {
     const auto why = request.rights.why_ended();
     if (!why) return;
     if (why != ending::reconfigured) throw ended_rights(*why, request.rights.allowed().get());
-    request.has_waited_for_keys = true; // The session must not restart the request.
     request.rights = identify(request, ticket_rule::never);
     request.rights.require(request.needed, request.stream());
 }

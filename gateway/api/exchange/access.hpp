@@ -79,9 +79,11 @@ private:
 /// The kind of request, which decides whether it can use a ticket, and whether it is a reconnect.
 enum class ticket_rule { never, event_stream, websocket, resumed_websocket };
 
-/// Checks the credential that find_credential() finds. Throws problem for one that is not valid,
-/// or keys_pending, so call it before anything with a lasting effect.
-[[nodiscard]] access identify(exchange& request, ticket_rule tickets);
+/// Checks the credential that find_credential() finds, and throws problem if it is not valid. If a
+/// running fetch of keys may make it valid, `fetch` receives that one, and the result grants
+/// nothing.
+[[nodiscard]] access
+identify(exchange& request, ticket_rule tickets, auth::pending_fetch* fetch = nullptr);
 
 /// Call this after a wait, and before the response starts. Throws problem if the request's rights
 /// have ended. After a reload, it identifies the client again, and throws only if it lacks the

@@ -1,6 +1,6 @@
 #pragma once
 // The argument of every handler: one request, its client's rights, and the gateway's services. It
-// lives on the session's coroutine while the handler runs. api/routes.cpp lists the handlers.
+// lives on the session's coroutine while the handler runs. api/resources/ has the handlers.
 
 #include "api/exchange/access.hpp"
 #include "api/http/negotiation.hpp"
@@ -47,8 +47,7 @@ struct exchange {
     auth::right needed = auth::right::by_handler;  // What the route requires for stream().
     auth::digest_memo* last_token = nullptr;       // Null unless the connection is HTTP/1.x.
     connection_loop serve_next_requests = nullptr; // Null unless the connection is HTTP/1.x.
-    bool has_waited_for_keys = false;
-    std::string_view ignored_credential = {}; // Why one was ignored, for the log. A literal.
+    std::string_view ignored_credential = {};      // Why one was ignored, for the log. A literal.
     // A signed publish, whose signature is judged with its body: the secrets that there are.
     std::shared_ptr<const auth::webhook_secrets> webhook = {};
     // Whose page a browser asks for.

@@ -18,4 +18,12 @@ boost::asio::awaitable<void> wait_for_keys(shard_services& shard, auth::pending_
     co_await finished.wait();
 }
 
+boost::asio::awaitable<access> authenticate(exchange& request, ticket_rule tickets) {
+    auth::pending_fetch fetch;
+    access rights = identify(request, tickets, &fetch);
+    if (!fetch.source) co_return rights;
+    co_await wait_for_keys(request.shard, std::move(fetch));
+    co_return identify(request, tickets);
+}
+
 } // namespace streamld::api

@@ -7,19 +7,12 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <exception>
-#include <utility>
-
 namespace streamld::api {
-
-/// Thrown by identify(). The session waits for the fetch, and then handles the request once more.
-struct keys_pending : std::exception {
-    explicit keys_pending(auth::pending_fetch awaited) noexcept : fetch(std::move(awaited)) {}
-
-    auth::pending_fetch fetch;
-};
 
 /// Returns when the fetch has finished, or after three seconds.
 boost::asio::awaitable<void> wait_for_keys(shard_services& shard, auth::pending_fetch fetch);
+
+/// Like identify(), but waits once for keys that are being fetched.
+boost::asio::awaitable<access> authenticate(exchange& request, ticket_rule tickets);
 
 } // namespace streamld::api

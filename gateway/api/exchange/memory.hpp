@@ -8,14 +8,14 @@
 
 namespace streamld::api {
 
-/// The handler drops its result. The session waits for room, and then handles the request again.
+/// The handler drops its result. The session waits for memory, and then calls the handler again.
 struct memory_needed : std::exception {
     explicit memory_needed(memory_demand wanted) noexcept : demand(wanted) {}
 
     memory_demand demand;
 };
 
-/// Only for a read that can be repeated. Each attempt gets further than the one before. Lists, such
+/// Only for a repeatable route. Each attempt gets further than the one before. Lists, such
 /// as the dashboard's, are small work at up to twice the size of a small page.
 inline void require_response_memory(const exchange& request, std::size_t bytes) {
     memory_charge& memory = request.http->memory();

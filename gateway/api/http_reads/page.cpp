@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/http/problem.hpp"
+#include "api/http_reads/responses.hpp"
 #include "api/read/gap_answer.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
@@ -201,6 +202,16 @@ net::response pattern_page_response(
         answer.set("Link", next_pattern_link(request.query, reader.position(), format));
     add_page_headers(answer, format);
     return finish_page(request, std::move(answer), notice, next);
+}
+
+subscribe_request requested_read(const exchange& request, store::start_kind when_absent) {
+    auto wanted = request.names.empty()
+                      ? read_pattern_subscription(request.query, when_absent)
+                      : read_subscribe_request(request.names[0], request.query, when_absent);
+    read_strictness(request.query, wanted);
+    if (const std::string* const until = request.query.find("until"))
+        wanted.until_ms = read_moment("until", *until);
+    return wanted;
 }
 
 } // namespace streamld::api

@@ -1,5 +1,5 @@
 #pragma once
-// The responses that events_read.cpp chooses from by the Accept header.
+// The responses that resources/events.cpp chooses from by the Accept header.
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscribe_request.hpp"

@@ -15,6 +15,9 @@ struct offset_to_save {
     std::string epoch; // In which the client has received that event. Empty if any will do.
 };
 
+/// Accepts `offset`, an integer literal, and optionally `epoch`. Throws problem.
+[[nodiscard]] offset_to_save read_offset_body(std::string_view body);
+
 using offset_outcome = std::variant<store::save_outcome, read_signal>;
 
 /// Returns a gap, and saves nothing, if the stream has another epoch. Throws store::error.

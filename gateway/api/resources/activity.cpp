@@ -2,8 +2,8 @@
 // their numbers in the store, so every gateway gives the same answer, also after a restart.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 
@@ -73,8 +73,6 @@ std::string counts_between(const std::vector<store::offset_t>& firsts) {
     return counts + ']';
 }
 
-} // namespace
-
 answer_t tell_activity(exchange& request) {
     const activity_span asked = read_span(request.query);
     const std::vector names(1, request.names[0]);
@@ -95,6 +93,15 @@ answer_t tell_activity(exchange& request) {
         body.number("oldestAvailable", *oldest);
     body.close();
     co_return answer;
+}
+
+} // namespace
+
+route_list activity_routes() {
+    return {
+        route("GET", "/streams/{s}/activity", right::subscribe, tell_activity)
+            .with_query({"from", "until", "steps"}),
+    };
 }
 
 } // namespace streamld::api

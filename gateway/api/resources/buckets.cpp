@@ -2,7 +2,6 @@
 // (docs/reference/buckets.md).
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/compression.hpp"
@@ -10,6 +9,7 @@
 #include "api/http_reads/responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/time_slice.hpp"
@@ -297,10 +297,35 @@ answer_t summarize(exchange& request) {
     co_return answer;
 }
 
-} // namespace
-
 answer_t get_buckets(exchange& request) {
     return compress_page(request, summarize(request));
+}
+
+} // namespace
+
+route_list bucket_routes() {
+    const name_list of_stream{
+        "field",
+        "by",
+        "time",
+        "since",
+        "until",
+        "step",
+        "steps",
+        "limit",
+        "key",
+        "key-prefix",
+        "where"};
+    name_list of_pattern{"match", "prefix"};
+    of_pattern.append_range(of_stream);
+    return {
+        route("GET", "/streams/{s}/buckets", right::subscribe, get_buckets)
+            .with_query(of_stream)
+            .with(trait::refused_in_drain),
+        route("GET", "/events/buckets", right::subscribe, get_buckets)
+            .with_query(of_pattern)
+            .with(trait::refused_in_drain),
+    };
 }
 
 } // namespace streamld::api

@@ -1,11 +1,9 @@
 // GET /doctor/echo and /doctor/stream: what `streamld doctor` measures proxies with. They tell what
 // has arrived here and send events by the clock; no stream is touched, nor the store.
 
-#include "api/resources/doctor.hpp"
-
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"
@@ -39,8 +37,6 @@ store::offset_t read_count(
     return *count;
 }
 
-} // namespace
-
 answer_t echo_request(exchange& request) {
     std::string headers;
     json_object arrived(headers);
@@ -67,6 +63,8 @@ answer_t echo_request(exchange& request) {
     co_return answer;
 }
 
+/// Shows what a proxy does to paths and links: the response points back to the segment as it
+/// arrived.
 answer_t echo_path(exchange& request) {
     const std::string text = percent_encode(request.names.front());
     auto answer = json_answer(200);
@@ -104,6 +102,18 @@ answer_t send_timed_events(exchange& request) {
     if (goes_on()) connection.out().push_copy("event: end\ndata: \n\n");
     co_await connection.end_stream();
     co_return std::nullopt;
+}
+
+} // namespace
+
+route_list doctor_routes() {
+    return {
+        route("GET", "/doctor/echo", right::monitor, echo_request),
+        route("GET", "/doctor/path/{text}", right::public_, echo_path),
+        route("GET", "/doctor/stream", right::monitor, send_timed_events)
+            .with_query({"events", "silence"})
+            .with(trait::refused_in_drain),
+    };
 }
 
 } // namespace streamld::api

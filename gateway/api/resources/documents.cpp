@@ -1,11 +1,9 @@
-// site/ has what people and machines read about the gateway: pages, scripts and documents.
-//
-// The documents, which lie as files in documents/: the linked-data terms and shapes of the wire
-// (StreamLD core), and the descriptions that clients are generated from, /openapi.json for HTTP and
-// /asyncapi.json for what comes live. tests/unit/api/site/ compares these with the routes and
-// messages.
+// The documents, which lie as files in site/documents/: the linked-data terms and shapes of the
+// wire (StreamLD core), and the descriptions that clients are generated from, /openapi.json for
+// HTTP and /asyncapi.json for what comes live. tests/unit/api/site/ compares these with the routes
+// and messages.
 
-#include "api/exchange/handlers.hpp"
+#include "api/resources/resources.hpp"
 #include "api/site/site.hpp"
 #include "base/json_string.hpp"
 #include "base/split.hpp"
@@ -58,8 +56,6 @@ net::response description(const exchange& request, std::string_view name) {
     return document("application/json", std::move(text));
 }
 
-} // namespace
-
 answer_t get_context(exchange&) {
     co_return document("application/ld+json", std::string{document_text("context.jsonld")});
 }
@@ -74,6 +70,17 @@ answer_t describe_requests(exchange& request) {
 
 answer_t describe_messages(exchange& request) {
     co_return description(request, "asyncapi.json");
+}
+
+} // namespace
+
+route_list document_routes() {
+    return {
+        route("GET", "/openapi.json", right::public_, describe_requests),
+        route("GET", "/asyncapi.json", right::public_, describe_messages),
+        route("GET", "/streamld/context.jsonld", right::public_, get_context),
+        route("GET", "/streamld/model/envelope.ttl", right::public_, get_shapes),
+    };
 }
 
 } // namespace streamld::api

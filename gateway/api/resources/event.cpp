@@ -1,10 +1,10 @@
 // GET /streams/{s}/events/{n}
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/cloud_binding.hpp"
 #include "api/read/open_read.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/cloud_events.hpp"
@@ -97,8 +97,6 @@ net::response event_answer(exchange& request, const store::event_page& page, eve
     return binary_mode_answer(request, answer.body).value_or(answer);
 }
 
-} // namespace
-
 answer_t get_event(exchange& request) {
     const auto form = read_event_form(request);
     const auto number = read_number(request.names[1]);
@@ -117,6 +115,22 @@ answer_t get_event(exchange& request) {
     answer.set("Vary", "Accept");
     answer.set("Cache-Control", "no-cache");
     co_return answer;
+}
+
+offer_list offers_for_event(std::string_view /*query*/) {
+    using enum representation;
+    static constexpr representation forms[] = {json, jsonld, cloud_event, cloud_batch};
+    return forms;
+}
+
+} // namespace
+
+route_list single_event_routes() {
+    return {
+        route("GET", "/streams/{s}/events/{n}", right::subscribe, get_event)
+            .with_query({"format"})
+            .with_offers(offers_for_event),
+    };
 }
 
 } // namespace streamld::api

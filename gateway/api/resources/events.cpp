@@ -3,12 +3,13 @@
 // or any of these forms for the streams of a pattern.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/exchange/credential.hpp"
 #include "api/http/problem.hpp"
 #include "api/http_reads/compression.hpp"
 #include "api/http_reads/responses.hpp"
 #include "api/read/stream_name.hpp"
 #include "api/read/subscribe_request.hpp"
+#include "api/resources/resources.hpp"
 #include "encoding/frame.hpp"
 
 #include <span>
@@ -122,18 +123,6 @@ answer_t read_by_pattern(exchange& request) {
     return answer_ndjson(request);
 }
 
-} // namespace
-
-subscribe_request requested_read(const exchange& request, store::start_kind when_absent) {
-    auto wanted = request.names.empty()
-                      ? read_pattern_subscription(request.query, when_absent)
-                      : read_subscribe_request(request.names[0], request.query, when_absent);
-    read_strictness(request.query, wanted);
-    if (const std::string* const until = request.query.find("until"))
-        wanted.until_ms = read_moment("until", *until);
-    return wanted;
-}
-
 answer_t read_events(exchange& request) {
     const representation wanted = require_form(request);
     const bool is_page = wanted != representation::ndjson && wanted != representation::event_stream;
@@ -171,6 +160,56 @@ answer_t follow_streams(exchange& request) {
         );
     }
     return answer_event_stream(request, std::move(streams));
+}
+
+// The first of each list is for clients that do not say what they accept.
+using offer = representation;
+constexpr representation page_first[] = {
+    offer::json, offer::jsonld, offer::ndjson, offer::event_stream, offer::cloud_batch};
+constexpr representation sse_first[] = {
+    offer::event_stream, offer::json, offer::jsonld, offer::ndjson, offer::cloud_batch};
+constexpr representation payloads_first[] = {
+    offer::event_stream, offer::ndjson, offer::json, offer::jsonld, offer::cloud_batch};
+constexpr representation only_sse[] = {offer::event_stream};
+
+/// Pages have no format=payload, so its default is SSE.
+bool wants_payloads(std::string_view query) {
+    const auto format = find_in_query(query, "format");
+    return format == "payload" || format == "raw";
+}
+
+offer_list offers_for_stream(std::string_view query) {
+    static_cast<void>(find_in_query(query, "prefix")); // As in /events, a repeated one is an error.
+    return wants_payloads(query) ? offer_list(payloads_first) : page_first;
+}
+
+/// Only a pattern has all forms. `match` is for following, as `stream` is, and `prefix` for paging.
+offer_list offers_for_streams(std::string_view query) {
+    const bool has_prefix = find_in_query(query, "prefix").has_value();
+    if (!has_prefix && !find_in_query(query, "match")) return only_sse;
+    if (wants_payloads(query)) return payloads_first;
+    const bool is_paged =
+        has_prefix || find_in_query(query, "limit") || find_in_query(query, "wait");
+    return is_paged ? offer_list(page_first) : sse_first;
+}
+
+} // namespace
+
+route_list event_routes() {
+    auto options = with_read_options({"limit", "wait", "strict", "format"});
+    options.append_range(only_event_streams);
+    auto of_stream = options;
+    of_stream.insert(of_stream.end(), {"before", "until"});
+    options.insert(options.begin(), {"stream", "match", "prefix"});
+    return {
+        route("GET", "/streams/{s}/events", right::subscribe, read_events)
+            .with_query(of_stream)
+            .with_offers(offers_for_stream),
+        route("GET", "/events", right::subscribe, follow_streams)
+            .with_query(options)
+            .with_offers(offers_for_streams)
+            .with(trait::refused_in_drain),
+    };
 }
 
 } // namespace streamld::api

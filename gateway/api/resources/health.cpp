@@ -1,8 +1,8 @@
 // GET /healthz, /readyz and /metrics
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "api/services/watched_streams.hpp"
 #include "api/status/status_checks.hpp"
 #include "auth/policy.hpp"
@@ -51,8 +51,6 @@ std::string replica_json(const store::replica_figures& replica) {
     return json;
 }
 
-} // namespace
-
 answer_t tell_health(exchange&) {
     net::response answer = plain_text("text/plain; charset=utf-8", "ok\n");
     answer.set("StreamLD-Version", STREAMLD_VERSION);
@@ -96,6 +94,16 @@ answer_t tell_metrics(exchange& request) {
     text += problem_metrics(request.shared, request.rights);
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
+}
+
+} // namespace
+
+route_list health_routes() {
+    return {
+        route("GET", "/healthz", right::public_, tell_health),
+        route("GET", "/readyz", right::public_, tell_readiness),
+        route("GET", "/metrics", right::monitor, tell_metrics),
+    };
 }
 
 } // namespace streamld::api

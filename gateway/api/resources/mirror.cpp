@@ -2,10 +2,10 @@
 // It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/open_read.hpp"
 #include "api/read/replica_wait.hpp"
+#include "api/resources/resources.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
 #include "mirror/digest.hpp"
@@ -93,8 +93,6 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
     }
 }
 
-} // namespace
-
 answer_t answer_mirror(exchange& request) {
     co_await read_body(request, question_bytes_max);
     auto asked = mirror::parse_question(request.http->body());
@@ -114,6 +112,14 @@ answer_t answer_mirror(exchange& request) {
     answer.body = mirror::encode(given);
     answer.is_exact = true;
     co_return answer;
+}
+
+} // namespace
+
+route_list mirror_routes() {
+    return {
+        route("POST", "/streamld/mirror", right::subscribe, answer_mirror),
+    };
 }
 
 } // namespace streamld::api

@@ -2,7 +2,7 @@
 // callers share one sample; each response includes only what the caller's token may read.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/resources/resources.hpp"
 #include "api/services/store_sampler.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
@@ -104,8 +104,6 @@ std::string lagging_json(const overview& visible) {
     return list + ']';
 }
 
-} // namespace
-
 answer_t get_overview(exchange& request) {
     const auto sample =
         co_await request.shared.sampler.sample(request.shard.settings.store_timeout);
@@ -124,6 +122,14 @@ answer_t get_overview(exchange& request) {
         .raw("laggingConsumers", lagging_json(visible))
         .close();
     co_return response;
+}
+
+} // namespace
+
+route_list overview_routes() {
+    return {
+        route("GET", "/overview", right::monitor, get_overview),
+    };
 }
 
 } // namespace streamld::api

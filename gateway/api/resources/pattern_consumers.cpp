@@ -2,10 +2,10 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/saved_positions.hpp"
 #include "api/read/subscribe_request.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"
@@ -44,8 +44,6 @@ std::string read_position_body(std::string_view body) {
         kind::invalid_payload, R"(the body must be {"position":"<position>"} with no other fields)"
     );
 }
-
-} // namespace
 
 answer_t get_pattern_consumer(exchange& request) {
     const auto named = named_consumer(request, auth::right::subscribe);
@@ -114,6 +112,21 @@ answer_t list_pattern_consumers(exchange& request) {
     auto answer = json_answer(200);
     json_object(answer.body).text("match", pattern).raw("consumers", '[' + list + ']').close();
     co_return answer;
+}
+
+} // namespace
+
+route_list pattern_consumer_routes() {
+    return {
+        route("GET", "/consumers", right::subscribe, list_pattern_consumers)
+            .with_query({"match", "prefix", "after", "limit"}),
+        route("GET", "/consumers/{c}", right::subscribe, get_pattern_consumer)
+            .with_query({"match", "prefix"}),
+        route("PUT", "/consumers/{c}", right::subscribe, save_pattern_consumer)
+            .with_query({"match", "prefix", "rewind"}),
+        route("DELETE", "/consumers/{c}", right::admin, forget_pattern_consumer)
+            .with_query({"match", "prefix"}),
+    };
 }
 
 } // namespace streamld::api

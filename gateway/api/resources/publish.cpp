@@ -3,7 +3,6 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
 #include "api/publish/abandonment.hpp"
 #include "api/publish/batch_size.hpp"
@@ -13,6 +12,7 @@
 #include "api/publish/streaming_publish.hpp"
 #include "api/publish/webhook.hpp"
 #include "api/publish/write_admission.hpp"
+#include "api/resources/resources.hpp"
 #include "base/concat.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
@@ -152,12 +152,31 @@ answer_t publish_body(exchange& request) {
     co_return answer;
 }
 
-} // namespace
-
 answer_t publish_events(exchange& request) {
     if (!request.query.empty() && wants_status_200(request.query))
         return publish_with_status_200(request);
     return publish_body(request);
+}
+
+} // namespace
+
+route_list publish_routes() {
+    return {
+        route("POST", "/streams/{s}/events", right::publish, publish_events)
+            .with_query(
+                {"key",
+                 "snapshot",
+                 "close",
+                 "tombstone",
+                 "cloudevents",
+                 "ttl",
+                 "on-expiry",
+                 "each",
+                 "status"}
+            )
+            .with(trait::accepts_webhooks)
+            .with(trait::accepts_streaming_put),
+    };
 }
 
 } // namespace streamld::api

@@ -2,11 +2,11 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/exchange/memory.hpp"
 #include "api/publish/batch_size.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/time_slice.hpp"
 
@@ -150,8 +150,6 @@ results_response(std::span<const stream_batch> batches, std::string results, int
     return answer;
 }
 
-} // namespace
-
 answer_t publish_to_many(exchange& request) {
     const int status = wants_status_200(request.query) ? 200 : 201;
     const auto options = read_batch_options(request);
@@ -162,6 +160,14 @@ answer_t publish_to_many(exchange& request) {
     co_await store_batches(request, batches);
     auto results = co_await encode_results(batches);
     co_return results_response(batches, std::move(results), status);
+}
+
+} // namespace
+
+route_list publish_many_routes() {
+    return {
+        route("POST", "/events", right::publish, publish_to_many).with_query({"status"}),
+    };
 }
 
 } // namespace streamld::api

@@ -3,9 +3,9 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/write_admission.hpp"
+#include "api/resources/resources.hpp"
 #include "api/websocket/publish_order.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "api/websocket/websocket_message.hpp"
@@ -135,8 +135,6 @@ private:
     publish_order order_;
 };
 
-} // namespace
-
 answer_t publish_messages(exchange& request) {
     check_message_headers(request);
     const settings& limits = request.shard.settings;
@@ -159,6 +157,14 @@ answer_t publish_messages(exchange& request) {
     }
     response.body += "]}";
     co_return response;
+}
+
+} // namespace
+
+route_list publish_message_routes() {
+    return {
+        route("POST", "/events/messages", right::publish, publish_messages),
+    };
 }
 
 } // namespace streamld::api

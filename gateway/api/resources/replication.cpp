@@ -2,9 +2,9 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
+#include "api/resources/resources.hpp"
 #include "api/websocket/websocket_session.hpp"
 #include "api/websocket/websocket_start.hpp"
 #include "auth/policy.hpp"
@@ -103,8 +103,6 @@ std::shared_ptr<const own_names> share(own_names names) {
     return last;
 }
 
-} // namespace
-
 answer_t answer_replication(exchange& request) {
     own_names names;
     names.host = request.header("Host").value_or("");
@@ -161,6 +159,16 @@ answer_t answer_replication(exchange& request) {
     session->begin(std::move(start));
     shard.sessions.spawn("websocket session", websocket_session::run(std::move(session)));
     co_return std::nullopt;
+}
+
+} // namespace
+
+route_list replication_routes() {
+    return {
+        route("GET", "/replication", right::by_handler, answer_replication)
+            .with_query(with_read_options({"stream", "match", "heartbeat", "ref"}))
+            .with(trait::refused_in_drain),
+    };
 }
 
 } // namespace streamld::api

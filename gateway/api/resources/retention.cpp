@@ -2,8 +2,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "api/rules/rule_json.hpp"
 #include "api/rules/rule_requests.hpp"
 #include "api/streams/lagging_consumer.hpp"
@@ -127,8 +127,6 @@ answer_t preview_rule_change(exchange& request, retention::proposed_change chang
     co_return response;
 }
 
-} // namespace
-
 answer_t set_rule(exchange& request) {
     auto scope = settable_scope(request);
     refuse_conditions(request.request());
@@ -186,6 +184,22 @@ answer_t list_rules(exchange& request) {
     for (const auto& names : ranges)
         co_await collect_rules(request, false, names, list);
     co_return list.to_response();
+}
+
+} // namespace
+
+route_list retention_routes() {
+    return {
+        route("GET", "/streams/{s}/retention", right::subscribe, get_rule),
+        route("PUT", "/streams/{s}/retention", right::admin, set_rule).with_query({"dry-run"}),
+        route("DELETE", "/streams/{s}/retention", right::admin, remove_rule)
+            .with_query({"dry-run"}),
+        route("GET", "/retention", right::admin, list_rules).with_query({"after", "limit"}),
+        route("PUT", "/retention", right::admin, set_rule)
+            .with_query({"prefix", "dry-run", "after"}),
+        route("DELETE", "/retention", right::admin, remove_rule)
+            .with_query({"prefix", "dry-run", "after"}),
+    };
 }
 
 } // namespace streamld::api

@@ -3,8 +3,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "api/rules/rule_requests.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
@@ -45,8 +45,6 @@ boost::asio::awaitable<void> refresh_schemas(exchange& request) {
     const read_queue::slot slot = co_await request.take_read_slot();
     co_await request.shared.schema_rules.refresh(request.engine(), request.deadline());
 }
-
-} // namespace
 
 answer_t set_schema(exchange& request) {
     store::schema_rule rule;
@@ -93,6 +91,19 @@ answer_t list_schemas(exchange& request) {
     for (const auto& schema : request.shared.schema_rules.all())
         if (auto* const out = list.offer(schema->rule.scope)) append_schema(*out, *schema);
     co_return list.to_response();
+}
+
+} // namespace
+
+route_list schema_routes() {
+    return {
+        route("GET", "/streams/{s}/schema", right::subscribe, get_schema),
+        route("PUT", "/streams/{s}/schema", right::admin, set_schema).with_query({"mode"}),
+        route("DELETE", "/streams/{s}/schema", right::admin, remove_schema),
+        route("GET", "/schemas", right::admin, list_schemas).with_query({"after", "limit"}),
+        route("PUT", "/schemas", right::admin, set_schema).with_query({"prefix", "mode"}),
+        route("DELETE", "/schemas", right::admin, remove_schema).with_query({"prefix"}),
+    };
 }
 
 } // namespace streamld::api

@@ -1,12 +1,12 @@
-// GET /, /assets/{file}, /examples/{file} and the modules in /streamld/: what browsers load.
+// What browsers load: the dashboard, the examples, the client's modules and the pages of errors.
 
 #include "api/site/site.hpp"
 
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "base/percent_encoding.hpp"
 
 #include <algorithm>
@@ -17,11 +17,109 @@ namespace streamld::api {
 
 namespace {
 
+// `@` stands for this server's URL.
+constexpr std::string_view page_text = R"(<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width">
+<title>streamld</title>
+<style>
+  body { font: 1rem/1.5 system-ui, sans-serif; margin: 3rem auto; max-width: 48rem; padding: 0 1rem }
+  pre { background: #8881; padding: 1rem; overflow-x: auto }
+  @media (prefers-color-scheme: dark) { body { background: #111; color: #ddd } a { color: #8bf } }
+</style>
+<h1>streamld</h1>
+<p>A durable event gateway. Publish events to a stream, read its history, and subscribe to new events.</p>
+<h2>Try it</h2>
+<pre>
+# subscribe to the stream "orders"; leave it running
+curl -N '@/streams/orders/events' -H 'Accept: text/event-stream'
+
+# publish an event, from another terminal
+curl '@/streams/orders/events' --json '{"id": 1}'
+
+# read from the beginning
+curl '@/streams/orders/events'
+
+# list all streams
+curl '@/streams'
+</pre>
+<h2>Paths</h2>
+<ul>
+  <li><code>/streams</code>, <code>/streams/{stream}</code>, <code>/streams/{stream}/events</code>,
+    <code>/streams/{stream}/events/{number}</code>, <code>/streams/{stream}/consumers/{consumer}</code></li>
+  <li><code>/events?stream=a&amp;stream=b</code>: SSE for several streams</li>
+  <li><code>/replication</code>: WebSocket</li>
+  <li><a href="/openapi.json">/openapi.json</a>, <a href="/asyncapi.json">/asyncapi.json</a>: API descriptions, for generating clients</li>
+  <li><a href="/healthz">/healthz</a>, <a href="/readyz">/readyz</a>, <a href="/metrics">/metrics</a></li>
+  <li><a href="/streamld/context.jsonld">/streamld/context.jsonld</a>,
+    <a href="/streamld/model/envelope.ttl">/streamld/model/envelope.ttl</a></li>
+</ul>
+</html>
+)";
+
+std::string escape_html(std::string_view text) {
+    std::string escaped;
+    for (const char c : text) {
+        switch (c) {
+        case '&':
+            escaped += "&amp;";
+            break;
+        case '<':
+            escaped += "&lt;";
+            break;
+        case '>':
+            escaped += "&gt;";
+            break;
+        case '\'':
+            escaped += "&#39;";
+            break;
+        case '"':
+            escaped += "&quot;";
+            break;
+        default:
+            escaped += c;
+        }
+    }
+    return escaped;
+}
+
+/// For a build without the dashboard.
+net::response plain_front_page(std::string_view host_url) {
+    const auto url = escape_html(host_url);
+    net::response answer;
+    answer.set("Content-Type", "text/html; charset=utf-8");
+    answer.set("Cache-Control", "no-cache");
+    answer.set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
+    std::string_view rest = page_text;
+    for (auto mark = rest.find("@/"); mark != std::string_view::npos; mark = rest.find("@/")) {
+        answer.body.append(rest.substr(0, mark)).append(url);
+        rest.remove_prefix(mark + 1);
+    }
+    answer.body.append(rest);
+    return answer;
+}
+
+answer_t explain_problem(exchange& request) {
+    const auto* page = find_problem_page(request.names[0]);
+    if (page == nullptr) throw problem(kind::unknown_path, "there is no error type with this name");
+    net::response answer;
+    answer.set("Content-Type", "text/plain; charset=utf-8");
+    answer.set("Cache-Control", "public, max-age=3600");
+    answer.body.append(page->title)
+        .append(" (")
+        .append(std::to_string(page->status))
+        .append(")\n\n");
+    answer.body.append(page->explanation).append("\n\n");
+    answer.body.append("Retry: ").append(page->repeat).append(".\n");
+    co_return answer;
+}
+
 constexpr std::string_view page_policy =
     "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
 
-/// An example is one file to copy, so its script stands in it.
+/// An example is one file to copy, so it contains its script.
 constexpr std::string_view example_policy =
     "default-src 'self'; script-src 'self' 'unsafe-inline'; object-src 'none'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
@@ -42,7 +140,7 @@ std::string file_type_of(std::string_view name) {
     return "application/octet-stream";
 }
 
-/// In the form that the client takes; 304 without bytes if it has them already.
+/// Compresses the file if the client accepts that, and returns 304 if the client has it.
 net::response answer_with(const site_file& file, const exchange& request) {
     const auto preference = negotiate_gzip(joined_header(request.request(), "Accept-Encoding"));
     const bool is_gzipped = !file.gzipped.empty() && preference != gzip_preference::none;
@@ -60,8 +158,6 @@ net::response answer_with(const site_file& file, const exchange& request) {
     answer.body = is_gzipped ? file.gzipped : file.bytes;
     return answer;
 }
-
-} // namespace
 
 const site_file* find_site_file(std::string_view name) noexcept {
     const auto files = site_files();
@@ -113,6 +209,24 @@ answer_t get_module(exchange& request) {
     auto answer = answer_with(*file, request);
     answer.set("Cache-Control", "no-cache");
     co_return answer;
+}
+
+} // namespace
+
+route_list site_routes() {
+    return {
+        route("GET", "/", right::public_, show_front_page),
+        route("GET", "/problems/{slug}", right::public_, explain_problem),
+        route("GET", "/assets/{file}", right::public_, get_asset).with(trait::ignores_query),
+        route("GET", "/examples/{file}", right::public_, get_example).with(trait::ignores_query),
+        route("GET", "/streamld/client.js", right::public_, get_module).with(trait::ignores_query),
+        route("GET", "/streamld/collection.js", right::public_, get_module)
+            .with(trait::ignores_query),
+        route("GET", "/streamld/store.js", right::public_, get_module).with(trait::ignores_query),
+        route("GET", "/streamld/chart.js", right::public_, get_module).with(trait::ignores_query),
+        route("GET", "/streamld/worker.js", right::public_, get_module).with(trait::ignores_query),
+        route("GET", "/streamld/client.tgz", right::public_, get_module).with(trait::ignores_query),
+    };
 }
 
 } // namespace streamld::api

@@ -1,7 +1,7 @@
 // GET /streamld/status. The path is not /status, which could conflict with --durable-path.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/resources/resources.hpp"
 #include "api/status/status_checks.hpp"
 #include "auth/digest.hpp"
 #include "auth/policy.hpp"
@@ -43,8 +43,6 @@ std::string user_fingerprint(const auth::grant& allowed) {
     return store::to_hex(auth::sha256(text).substr(0, 8));
 }
 
-} // namespace
-
 answer_t get_status(exchange& request) {
     const auto status = co_await check_status(request.shared, request.rights);
     auto response = json_answer(200);
@@ -58,6 +56,14 @@ answer_t get_status(exchange& request) {
         body.text("user", user_fingerprint(*allowed));
     body.close();
     co_return response;
+}
+
+} // namespace
+
+route_list status_routes() {
+    return {
+        route("GET", "/streamld/status", right::monitor, get_status),
+    };
 }
 
 } // namespace streamld::api

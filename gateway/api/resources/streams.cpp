@@ -1,16 +1,26 @@
-// GET /streams
+// The list of streams, and the description, creation, deletion and lease of one stream.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/exchange/conditions.hpp"
+#include "api/exchange/unused_body.hpp"
 #include "api/http/problem.hpp"
+#include "api/publish/publication.hpp"
+#include "api/read/replica_wait.hpp"
+#include "api/resources/resources.hpp"
+#include "api/streams/lagging_consumer.hpp"
 #include "api/streams/visible_streams.hpp"
 #include "base/json_string.hpp"
+#include "base/percent_encoding.hpp"
+#include "retention/rule_registry.hpp"
+#include "store/common/refusals.hpp"
+
+#include <utility>
 
 namespace streamld::api {
 
 namespace {
 
-/// A part of a name, or nothing.
+/// Returns an empty string if the parameter is absent.
 std::string name_part(const parameters& query, std::string_view name) {
     const auto* text = query.find(name);
     if (text == nullptr || text->empty()) return {};
@@ -23,13 +33,11 @@ std::string name_part(const parameters& query, std::string_view name) {
     return *text;
 }
 
-} // namespace
-
 answer_t list_streams(exchange& request) {
     const auto limit = list_limit(request.query, "streams");
     auto prefix = name_part(request.query, "prefix");
     auto after = name_part(request.query, "after");
-    // One more than wanted tells whether there is a next page.
+    // The additional stream shows whether there is a next page.
     auto found = co_await request.read(
         visible_streams, std::cref(request.rights), std::move(prefix), std::move(after), limit + 1
     );
@@ -54,6 +62,103 @@ answer_t list_streams(exchange& request) {
     if (has_more) body.text("next", found.back().stream);
     body.close();
     co_return answer;
+}
+
+boost::asio::awaitable<void> await_captured_changes(exchange& request) {
+    if (is_replica(request.shard) || request.shared.mirroring != nullptr)
+        throw problem(
+            kind::invalid_parameter,
+            "a read replica or a mirror does not support `sync`; ask a gateway on the primary store"
+        );
+    const bool is_published =
+        co_await request.shared.engine.sync_capture(request.names[0], request.deadline());
+    if (!is_published)
+        throw problem(
+            kind::store_unavailable,
+            "the captured changes of this stream are not published yet; retry later"
+        );
+}
+
+answer_t get_stream(exchange& request) {
+    if (request.query.flag("sync")) co_await await_captured_changes(request);
+    const auto info = co_await require_stream(request, request.names[0]);
+    const auto tag = status_tag(request, info, request.shard.hub.stale.has(info.stream));
+    // `"0"` is also the tag of a deleted empty stream, which had another epoch.
+    if (info.bounds.head > 0 && is_known_to_client(request.request(), tag))
+        co_return not_modified(tag);
+    co_return stream_answer(request, 200, info);
+}
+
+answer_t create_stream(exchange& request) {
+    auto condition = read_head_condition(request.request());
+    const bool must_be_new = request.header("If-None-Match").has_value();
+    co_await require_empty_body(request, "publish events with POST /streams/{name}/events");
+    const auto expected = co_await choose_expected_head(request, std::move(condition));
+    if (expected.value_or(0) > 0) {
+        // A stream that does not exist has head 0, and a failed condition must not create it.
+        const auto known = co_await request.read(&store::log_reader::info, request.names[0]);
+        if (!known) throw store::another_head(0);
+    }
+    const auto made = co_await request.shared.engine.create(request.names[0], request.deadline());
+    if (made.is_new) request.shared.retention_rules.note_change(made.info.stream);
+    // Nothing has changed if the stream already existed, so the request can still be refused.
+    const auto head = made.info.bounds.head;
+    // A recreated stream is empty, but has its previous head.
+    const bool fits =
+        expected.value_or(head) == head || (expected == 0 && !made.info.last_event_at);
+    if (!fits || (must_be_new && !made.is_new)) throw store::another_head(head);
+
+    auto answer = stream_answer(request, made.is_new ? 201 : 200, made.info);
+    if (made.is_new) answer.set("Location", "/streams/" + percent_encode(made.info.stream));
+    co_return answer;
+}
+
+answer_t delete_stream(exchange& request) {
+    store::delete_request wanted;
+    wanted.stream = request.names[0];
+    wanted.guard_consumers = is_guarding_consumers(request);
+    auto condition = read_head_condition(request.request());
+    wanted.expected_head = co_await choose_expected_head(request, std::move(condition));
+    std::optional<pattern_progress> progress;
+    if (wanted.guard_consumers) progress = co_await read_pattern_progress(request);
+    if (progress) require_processed(request, *progress, store::offset_max);
+    // The consumer of a pattern has not processed an event that is published meanwhile.
+    const bool guards_head = progress && !wanted.expected_head;
+    if (guards_head) wanted.expected_head = progress->head;
+    try {
+        co_await request.shared.engine.delete_stream(std::move(wanted), request.deadline());
+        co_return net::response(204);
+    } catch (const store::error& fault) {
+        const bool has_grown = guards_head && fault.which() == store::errc::precondition;
+        if (!has_grown && fault.which() != store::errc::consumers_behind) throw;
+    }
+    const auto detail = co_await describe_lagging_consumer(request, store::offset_max);
+    throw problem(kind::consumers_behind, detail);
+}
+
+/// Lets a writer that sends separate requests show that it is alive.
+answer_t lease_stream(exchange& request) {
+    refuse_conditions(request.request());
+    const std::string* const ttl = request.query.find("ttl");
+    // An owner matters only for the leases that a gateway renews.
+    const store::lease_request lease{
+        .stream = request.names[0], .owner = 1, .remaining = read_ttl(ttl != nullptr ? *ttl : "")};
+    co_await require_empty_body(request, "specify the duration as ?ttl=SECONDS");
+    co_await request.shared.engine.lease_stream(lease, request.deadline());
+    co_return net::response(204);
+}
+
+} // namespace
+
+route_list stream_routes() {
+    return {
+        route("GET", "/streams", right::subscribe, list_streams)
+            .with_query({"prefix", "after", "limit"}),
+        route("GET", "/streams/{s}", right::subscribe, get_stream).with_query({"sync"}),
+        route("PUT", "/streams/{s}", right::publish, create_stream),
+        route("DELETE", "/streams/{s}", right::admin, delete_stream).with_query({"guard"}),
+        route("PUT", "/streams/{s}/lease", right::publish, lease_stream).with_query({"ttl"}),
+    };
 }
 
 } // namespace streamld::api

@@ -1,9 +1,9 @@
 // GET /subscriptions
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
+#include "api/resources/resources.hpp"
 #include "api/services/live_readers.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
@@ -54,8 +54,6 @@ reader_query read_query(const exchange& request) {
     return asked;
 }
 
-} // namespace
-
 answer_t list_subscriptions(exchange& request) {
     reader_query asked = read_query(request);
     const std::size_t limit = asked.limit++; // One more tells whether there is a next page.
@@ -75,6 +73,15 @@ answer_t list_subscriptions(exchange& request) {
     if (has_more) body.number("next", static_cast<std::int64_t>(found.back().number));
     body.close();
     co_return answer;
+}
+
+} // namespace
+
+route_list subscription_routes() {
+    return {
+        route("GET", "/subscriptions", right::admin, list_subscriptions)
+            .with_query({"stream", "search", "after", "limit"}),
+    };
 }
 
 } // namespace streamld::api

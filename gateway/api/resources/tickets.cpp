@@ -2,17 +2,20 @@
 
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/credential.hpp"
-#include "api/exchange/handlers.hpp"
+#include "api/exchange/key_wait.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 
 #include <string>
 
 namespace streamld::api {
 
+namespace {
+
 answer_t give_ticket(exchange& request) {
-    request.rights = identify(request, ticket_rule::never);
+    request.rights = co_await authenticate(request, ticket_rule::never);
     request.rights.require(auth::right::by_handler, {}); // Any token.
     refuse_conditions(request.request());
     std::string token; // Read here, since the head is gone behind the body.
@@ -34,6 +37,14 @@ answer_t give_ticket(exchange& request) {
         .number("expiresIn", auth::tickets::first_use_within.count())
         .close();
     co_return answer;
+}
+
+} // namespace
+
+route_list ticket_routes() {
+    return {
+        route("POST", "/tickets", right::by_handler, give_ticket),
+    };
 }
 
 } // namespace streamld::api

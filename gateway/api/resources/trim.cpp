@@ -2,8 +2,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/resources/resources.hpp"
 #include "api/streams/lagging_consumer.hpp"
 #include "base/json_string.hpp"
 #include "retention/rule_page.hpp"
@@ -83,8 +83,6 @@ removes_kept_events(exchange& request, const store::trim_request& wanted) {
     co_return info && info->bounds.floor() < std::min(wanted.through, info->bounds.horizon);
 }
 
-} // namespace
-
 answer_t trim_events(exchange& request) {
     auto wanted = read_trim(request);
     auto condition = read_head_condition(request.request());
@@ -113,6 +111,15 @@ answer_t trim_events(exchange& request) {
     }
     body.close();
     co_return answer;
+}
+
+} // namespace
+
+route_list trim_routes() {
+    return {
+        route("DELETE", "/streams/{s}/events", right::admin, trim_events)
+            .with_query({"through", "dry-run", "guard", "keep-latest"}),
+    };
 }
 
 } // namespace streamld::api

@@ -1,8 +1,6 @@
 #pragma once
 // Files embedded at build time. Constant; any thread.
 
-#include "net/response.hpp"
-
 #include <span>
 #include <string_view>
 
@@ -26,11 +24,5 @@ struct site_file {
 inline constexpr std::string_view description_links[] = {
     "</openapi.json>; rel=\"service-desc\"; type=\"application/json\"",
     "</asyncapi.json>; rel=\"service-desc\"; type=\"application/json\""};
-
-/// Null: there is none of that name.
-[[nodiscard]] const site_file* find_site_file(std::string_view name) noexcept;
-
-/// For GET / without a dashboard. `url` is this server's, without a slash at its end.
-[[nodiscard]] net::response plain_front_page(std::string_view url);
 
 } // namespace streamld::api

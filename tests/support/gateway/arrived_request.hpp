@@ -2,6 +2,7 @@
 // A request as the door sees it: its head was read from a connection, nothing was judged yet. For
 // plain calls of what stands between a head and its handler.
 
+#include "api/admission.hpp"
 #include "api/durable/append_queues.hpp"
 #include "api/exchange/exchange.hpp"
 #include "net/http_connection.hpp"
@@ -44,7 +45,26 @@ public:
     arrived_request(const arrived_request&) = delete;
     arrived_request& operator=(const arrived_request&) = delete;
 
+    /// Runs the checks that precede a handler.
+    void admit() {
+        api::check_origin(request);
+        const api::route& row = api::match_route(request);
+        api::authorize(request, row, false);
+        api::check_limits(request, row);
+    }
+
+    net::response answer_options() {
+        net::response answer;
+        api::check_origin(request);
+        shard_.run(await_options(answer));
+        return answer;
+    }
+
 private:
+    boost::asio::awaitable<void> await_options(net::response& answer) {
+        answer = co_await api::answer_options(request);
+    }
+
     boost::asio::awaitable<void> read_head() {
         const auto state = co_await dynamic_cast<net::http_connection&>(*connection_).read_head();
         BOOST_REQUIRE((state == net::head_state::ready));

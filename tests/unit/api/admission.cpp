@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 
-using streamld::api::admit;
 using streamld::api::problem;
 using streamld::api::representation;
 using streamld::tests::arrived_request;
@@ -20,7 +19,7 @@ namespace {
 /// The slug of why a request is not admitted, or empty.
 std::string refusal_of(arrived_request& arrived) {
     try {
-        static_cast<void>(admit(arrived.request));
+        arrived.admit();
     } catch (const problem& refused) {
         return std::string(refused.slug());
     }
@@ -39,10 +38,8 @@ BOOST_AUTO_TEST_SUITE(api_admission)
 BOOST_AUTO_TEST_CASE(an_admitted_request_is_ready_for_its_handler) {
     arrived_request arrived("HEAD /streams/a%2Fb/events?after=4&utm_source=x");
 
-    const auto admitted = admit(arrived.request);
+    arrived.admit();
 
-    BOOST_REQUIRE(admitted.row != nullptr);
-    BOOST_TEST(!admitted.answer);
     BOOST_TEST(arrived.request.pattern == "/streams/{s}/events");
     BOOST_TEST(arrived.request.method == "GET");
     BOOST_TEST(arrived.request.is_head);
@@ -68,12 +65,11 @@ BOOST_AUTO_TEST_CASE(options_is_answered_without_a_handler) {
     arrived_request path("OPTIONS /streams/a/events");
     arrived_request server("OPTIONS *");
 
-    const auto of_path = admit(path.request);
-    const auto of_server = admit(server.request);
+    const auto of_path = path.answer_options();
+    const auto of_server = server.answer_options();
 
-    BOOST_TEST(of_path.row == nullptr);
-    BOOST_TEST(of_path.answer.value().headers.find("POST") != std::string::npos);
-    BOOST_TEST(of_server.answer.value().status == 204);
+    BOOST_TEST(of_path.headers.find("POST") != std::string::npos);
+    BOOST_TEST(of_server.status == 204);
 }
 
 BOOST_AUTO_TEST_CASE(what_the_table_does_not_have_is_refused) {
@@ -97,12 +93,10 @@ BOOST_AUTO_TEST_CASE(a_preflight_is_answered_for_a_path_that_does_not_exist_too)
     );
     arrived.limits.allowed_origins = {"https://app.example"};
 
-    const auto admitted = admit(arrived.request);
+    const auto answer = arrived.answer_options();
 
-    BOOST_TEST(admitted.answer.value().status == 204);
-    BOOST_TEST(
-        admitted.answer.value().headers.find("Access-Control-Allow-Headers") != std::string::npos
-    );
+    BOOST_TEST(answer.status == 204);
+    BOOST_TEST(answer.headers.find("Access-Control-Allow-Headers") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_head_that_could_not_be_read_still_tells_its_origin) {

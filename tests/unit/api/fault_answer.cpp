@@ -1,6 +1,5 @@
 #include "api/fault_answer.hpp"
 
-#include "api/admission.hpp"
 #include "api/http/problem.hpp"
 #include "support/gateway/arrived_request.hpp"
 
@@ -10,7 +9,6 @@
 #include <stdexcept>
 #include <string>
 
-using streamld::api::admit;
 using streamld::api::answer_to;
 using streamld::api::kind;
 using streamld::api::problem;
@@ -47,7 +45,7 @@ BOOST_AUTO_TEST_CASE(what_broke_inside_stays_inside) {
 
 BOOST_AUTO_TEST_CASE(an_event_stream_is_asked_to_come_back) {
     arrived_request arrived("GET /streams/a/events", "Accept: text/event-stream\r\n");
-    static_cast<void>(admit(arrived.request));
+    arrived.admit();
 
     const auto busy = answer(arrived, error(errc::busy));
     const auto unknown = answer(arrived, problem(kind::unknown_stream, "x"));

@@ -71,6 +71,21 @@ BOOST_AUTO_TEST_CASE(head_is_answered_wherever_get_is) {
     BOOST_TEST(find_route("HEAD", "/streams/a").row == find_route("GET", "/streams/a").row);
 }
 
+BOOST_AUTO_TEST_CASE(a_route_cannot_be_made_without_a_permission) {
+    using streamld::api::handler;
+    using streamld::api::route;
+    using text = std::string_view;
+
+    BOOST_TEST((std::is_constructible_v<route, text, text, streamld::auth::right, handler>));
+    BOOST_TEST(!(std::is_constructible_v<route, text, text, handler>));
+    BOOST_TEST(!std::is_default_constructible_v<route>);
+}
+
+BOOST_AUTO_TEST_CASE(no_route_hides_another) {
+    for (const auto& row : streamld::api::all_routes())
+        BOOST_TEST(find_route(row.method, row.pattern).row == &row, row.pattern);
+}
+
 BOOST_AUTO_TEST_CASE(only_the_probes_take_any_host) {
     BOOST_TEST(streamld::api::is_operation("/readyz"));
     BOOST_TEST(!streamld::api::is_operation("/streams"));

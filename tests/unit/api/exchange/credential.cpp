@@ -1,6 +1,5 @@
 #include "api/exchange/credential.hpp"
 
-#include "api/admission.hpp"
 #include "api/http/problem.hpp"
 #include "support/gateway/arrived_request.hpp"
 #include "support/temp_dir.hpp"
@@ -34,7 +33,7 @@ struct cookie_gateway {
         arrived.limits.token_cookie = "session";
         arrived.limits.allowed_origins = allowed_origins;
         try {
-            static_cast<void>(streamld::api::admit(arrived.request));
+            arrived.admit();
         } catch (const streamld::api::problem& refused) {
             return std::string(refused.slug());
         }
@@ -45,7 +44,7 @@ struct cookie_gateway {
 std::string cache_rule(std::string_view line, const std::string& rule) {
     arrived_request arrived(line, cookie);
     arrived.limits.token_cookie = "session";
-    static_cast<void>(streamld::api::admit(arrived.request));
+    arrived.admit();
     streamld::net::response answer;
     if (!rule.empty()) answer.set("Cache-Control", rule);
     arrived.request.add_common_headers(answer);

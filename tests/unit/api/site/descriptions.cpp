@@ -195,7 +195,8 @@ BOOST_AUTO_TEST_CASE(the_forms_of_an_answer_and_the_right_it_needs_are_the_route
         const bool is_public = security != nullptr && security->get_array().empty();
         BOOST_TEST(is_public == (row.needed == streamld::auth::right::public_), found->first);
         names forms;
-        for (const api::representation form : row.offers)
+        for (const api::representation form :
+             row.offers ? row.offers("match=*") : api::offer_list())
             forms.emplace(media_type_of(form));
         if (!forms.empty())
             check_same(

@@ -1,4 +1,4 @@
-#include "api/resources/consumers.hpp"
+#include "api/read/saved_offsets.hpp"
 
 #include "api/http/problem.hpp"
 
@@ -22,7 +22,7 @@ std::string slug_of(std::string_view body) {
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(api_resources_consumers)
+BOOST_AUTO_TEST_SUITE(api_read_saved_offsets)
 
 BOOST_AUTO_TEST_CASE(the_body_is_one_integer_literal) {
     BOOST_TEST(read_offset_body("{\"offset\":10}").offset == 10);
