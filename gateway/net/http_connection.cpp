@@ -1,7 +1,6 @@
 #include "net/http_connection.hpp"
 
 #include "base/ascii.hpp"
-#include "net/chunked_decoder.hpp"
 #include "net/head_parser.hpp"
 #include "net/response_head.hpp"
 
@@ -21,14 +20,8 @@ namespace {
 // Of what is read at once while a head is awaited.
 constexpr std::size_t head_read_bytes = 16 * 1024;
 
-constexpr std::size_t packet_bytes = 1400;
-
 // A body that nobody asked for is read all the same, so that the connection can go on behind it.
 constexpr std::size_t unwanted_bytes_max = 64 * 1024;
-
-void free_text(std::string& text) {
-    std::string{}.swap(text);
-}
 
 /// Returns an operation that lets the loop's queued handlers run first. The lambda hides the
 /// coroutine's type-erased executor, through which a post is slower.
@@ -54,16 +47,13 @@ http_connection::~http_connection() {
     heard_->head = request{};
     heard_->head.headers = std::move(headers);
     heard_->head_text.clear();
-    free_text(heard_->body);
-    heard_->parts.reset();
+    heard_->body.reset();
     memory_.release();
-    has_read_body_ = false;
 }
 
 /// If nothing more is to come, no reset can overtake the answer.
 bool http_connection::has_heard_all() {
-    const bool has_request =
-        !heard_->head.has_body || has_read_body_ || take_arrived_body(unwanted_bytes_max);
+    const bool has_request = !heard_->head.has_body || take_arrived_body(unwanted_bytes_max);
     boost::system::error_code ec;
     return has_request && input_.empty() && !is_secure() && link_->socket.available(ec) == 0 && !ec;
 }
@@ -186,156 +176,20 @@ head_state http_connection::take_head(std::size_t head_bytes) {
     return head_state::refused;
 }
 
-[[gnu::flatten]] bool http_connection::take_arrived_body(std::size_t bytes_max) {
-    if (has_read_body_) return true;
-    const auto bytes = heard_->head.has_body ? heard_->head.content_length : 0;
-    if (!bytes || *bytes > std::min(bytes_max, input_.size())) return false;
-    heard_->body = std::string(input_.data(), static_cast<std::size_t>(*bytes));
-    input_.erase(0, heard_->body.size());
-    has_read_body_ = true;
-    return true;
-}
-
 asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
     if (take_arrived_body(bytes_max)) co_return body_state::ready;
-    if (heard_->head.content_length && *heard_->head.content_length > bytes_max) {
-        co_return body_state::too_large;
-    }
-    const auto length = static_cast<std::size_t>(heard_->head.content_length.value_or(0));
-    send_continue();
-    body_end_ = wire::clock::now() + body_timeouts_max * limits().body_timeout;
-    auto reading =
-        heard_->head.content_length ? read_sized_body(length) : read_chunked_body(bytes_max);
-    const auto outcome = co_await std::move(reading);
-    link_->clear_deadline();
-    has_read_body_ = outcome == body_state::ready;
-    if (!has_read_body_) outlook_ = outlook::refused;
-    if (!has_read_body_) free_text(heard_->body);
+    if (heard_->head.content_length > bytes_max) co_return body_state::too_large;
+    const body_state outcome = co_await heard_->body.read(bytes_max);
+    if (outcome != body_state::ready) outlook_ = outlook::refused;
     co_return outcome;
-}
-
-void http_connection::send_continue() {
-    if (!heard_->head.expects_continue || !input_.empty()) return;
-    link_->out.push(piece{nullptr, "HTTP/1.1 100 Continue\r\n\r\n"});
-    link_->out.flush();
-}
-
-asio::awaitable<body_part>
-http_connection::read_body_part(std::string& into, std::chrono::milliseconds wait) {
-    if (!heard_->head.has_body) co_return body_part::last;
-    if (!heard_->parts) {
-        heard_->parts = partial_body{heard_->head.content_length.value_or(0), {}};
-        send_continue();
-    }
-    if (input_.empty()) {
-        const std::size_t arrived = memory_.budget() != nullptr ? link_->available() : 0;
-        if (memory_.counts(arrived)) {
-            memory_demand demand = part_demand(arrived);
-            demand.kept = wire::kept_input(arrived < scratch::bytes ? arrived : SIZE_MAX);
-            const bool has_memory = co_await hold_memory(demand);
-            if (!has_memory) co_return part_without_memory();
-        }
-        link_->set_deadline_in(wait);
-        const auto outcome =
-            co_await link_->receive(input_, link_->read_size(scratch::bytes, arrived));
-        link_->clear_deadline();
-        if (outcome == wire::received::left || link_->out.is_closed()) co_return body_part::broken;
-    }
-    const body_part state = take_body_part(into);
-    has_read_body_ = state == body_part::last;
-    free_empty_input();
-    co_return state;
-}
-
-body_part http_connection::take_body_part(std::string& into) {
-    partial_body& parts = *heard_->parts;
-    if (heard_->head.content_length) {
-        const std::size_t bytes = std::min<std::uint64_t>(parts.bytes_left, input_.size());
-        into.append(input_, 0, bytes);
-        input_.erase(0, bytes);
-        parts.bytes_left -= bytes;
-        return parts.bytes_left == 0 ? body_part::last : body_part::more;
-    }
-    std::string_view rest = input_;
-    const auto progress = parts.decoder.feed(rest, into, into.max_size());
-    input_.erase(0, input_.size() - rest.size());
-    if (progress == chunked_decoder::progress::need_more) return body_part::more;
-    return progress == chunked_decoder::progress::done ? body_part::last : body_part::broken;
-}
-
-/// The budget does not count this buffer, so it must not stay large.
-void http_connection::free_empty_input() {
-    if (input_.empty() && memory_.counts(input_.capacity())) free_text(input_);
-}
-
-/// Returns `ready` if more has arrived. The budget counts the bytes while the kernel still has
-/// them.
-asio::awaitable<body_state>
-http_connection::receive_body(std::string& into, std::size_t bytes_max) {
-    const std::size_t size = heard_->body.size();
-    const std::size_t arrived =
-        memory_.budget() != nullptr ? std::min(link_->available(), bytes_max) : 0;
-    if (memory_.counts(size + arrived)) {
-        memory_demand demand = body_demand(size + arrived);
-        demand.kept = wire::kept_input(heard_->head.content_length ? bytes_max : SIZE_MAX);
-        const auto paused_at = wire::clock::now();
-        const bool has_memory = co_await hold_memory(demand);
-        if (!has_memory) co_return body_state::no_memory;
-        body_end_ += wire::clock::now() - paused_at;
-        // This avoids copies, and the pages take no memory until they are written.
-        if (size >= small_bytes_max) heard_->body.reserve(heard_->head.content_length.value_or(0));
-    }
-    const auto now = wire::clock::now();
-    if (now >= body_end_) co_return body_state::timed_out;
-    // What was there when the time of the last wait was over may have come long before.
-    const auto heard_at = link_->has_timed_out() ? now - link_->silence() : now;
-    link_->set_deadline(std::min(heard_at + limits().body_timeout, body_end_));
-    const auto outcome = co_await link_->receive(into, link_->read_size(bytes_max, arrived));
-    if (outcome == wire::received::timed_out) co_return body_state::timed_out;
-    co_return outcome == wire::received::left ? body_state::cut : body_state::ready;
-}
-
-asio::awaitable<body_state> http_connection::read_sized_body(std::size_t bytes) {
-    const auto at_hand = std::min(bytes, input_.size());
-    heard_->body.assign(input_, 0, at_hand);
-    input_.erase(0, at_hand);
-    auto outcome = body_state::ready;
-    // One that fits into a packet comes whole, mostly, and needs no further call.
-    bool is_in_pieces = bytes - heard_->body.size() > packet_bytes;
-    while (heard_->body.size() < bytes && outcome == body_state::ready) {
-        const std::size_t missing = bytes - heard_->body.size();
-        if (is_in_pieces) link_->wait_for(link_->read_size(missing, 0));
-        outcome = co_await receive_body(heard_->body, missing);
-        is_in_pieces |= heard_->body.size() < bytes;
-    }
-    if (is_in_pieces) link_->wait_for(1);
-    co_return outcome;
-}
-
-asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes_max) {
-    chunked_decoder decoder;
-    for (;;) {
-        std::string_view rest = input_;
-        const std::size_t capacity = heard_->body.capacity();
-        const auto progress = decoder.feed(rest, heard_->body, bytes_max);
-        trim_if_grown(heard_->body, capacity);
-        input_.erase(0, input_.size() - rest.size());
-        free_empty_input();
-        if (progress == chunked_decoder::progress::done) co_return body_state::ready;
-        if (progress == chunked_decoder::progress::malformed) co_return body_state::malformed;
-        if (progress == chunked_decoder::progress::too_large) co_return body_state::too_large;
-        const auto outcome = co_await receive_body(input_, scratch::bytes);
-        if (outcome != body_state::ready) co_return outcome;
-    }
 }
 
 /// Returns true if another request can follow the current one. That requires finding the end of the
 /// current body, which a client that awaits 100 Continue may never send.
 bool http_connection::can_keep_alive() {
     if (outlook_ != outlook::keeps_alive || !heard_->head.keep_alive) return false;
-    if (heard_->parts) return has_read_body_;
-    if (!heard_->head.has_body || has_read_body_ || take_arrived_body(unwanted_bytes_max))
-        return true;
+    if (heard_->body.is_read_in_parts()) return heard_->body.is_complete();
+    if (!heard_->head.has_body || take_arrived_body(unwanted_bytes_max)) return true;
     const bool is_small = heard_->head.content_length.value_or(0) <= unwanted_bytes_max;
     owes_body_ = is_small && !heard_->head.expects_continue;
     return owes_body_;
@@ -357,7 +211,7 @@ bool http_connection::can_keep_alive() {
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
     link_->out.push(make_piece(std::move(text)));
-    if (memory_.bytes() > 0) free_text(heard_->body);
+    if (memory_.bytes() > 0) free_text(heard_->body.text);
     shared_bodies& bodies = link_->context.shard_sender.bodies();
     if (is_counted) link_->out.push(bodies.share(std::move(answer.body), memory_));
     memory_.release();
@@ -418,7 +272,7 @@ asio::awaitable<void> http_connection::end_stream() {
     if (!all_sent) {
         link_->abort();
     } else if (resumes_after_stream_ && discarded_bytes_ == 0 && outlook_ == outlook::keeps_alive) {
-        if (!heard_) heard_ = std::make_unique<heard>();
+        if (!heard_) heard_ = std::make_unique<heard>(*this);
         phase_ = phase::in_request;
     } else {
         if (resets_on_close_) link_->socket.set_option(tcp::socket::linger(false, 0), ignored);

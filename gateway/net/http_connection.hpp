@@ -4,7 +4,7 @@
 // connection over for a stream or a WebSocket takes the pointer to it. Nothing here throws except
 // on programming errors and on cancellation by the nursery.
 
-#include "net/chunked_decoder.hpp"
+#include "net/body_reader.hpp"
 #include "net/connection_limits.hpp"
 #include "net/http_stream.hpp"
 #include "net/managed_connection.hpp"
@@ -52,11 +52,17 @@ public:
     }
 
     boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) override;
-    [[nodiscard]] bool take_arrived_body(std::size_t bytes_max) override;
-    boost::asio::awaitable<body_part>
-    read_body_part(std::string& into, std::chrono::milliseconds wait) override;
 
-    [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
+    [[nodiscard]] bool take_arrived_body(std::size_t bytes_max) override {
+        return heard_->body.take_arrived(bytes_max);
+    }
+
+    boost::asio::awaitable<body_part>
+    read_body_part(std::string& into, std::chrono::milliseconds wait) override {
+        return heard_->body.read_part(into, wait);
+    }
+
+    [[nodiscard]] std::string& body() noexcept override { return heard_->body.text; }
 
     /// An unread request body closes the connection, unless it is small. Call read_head() next.
     void respond(response&& answer) override;
@@ -116,12 +122,6 @@ private:
     [[nodiscard]] bool starts_http2() const noexcept;
     head_state take_head(std::size_t head_bytes);
     head_state refuse(int status, std::string detail);
-    boost::asio::awaitable<body_state> read_sized_body(std::size_t bytes);
-    boost::asio::awaitable<body_state> read_chunked_body(std::size_t bytes_max);
-    boost::asio::awaitable<body_state> receive_body(std::string& into, std::size_t bytes_max);
-    void free_empty_input();
-    void send_continue();
-    body_part take_body_part(std::string& into);
     void watch_peer();
     void discard_from_peer();
 
@@ -143,17 +143,13 @@ private:
         refused,      // It closes, since what comes next cannot be told from this request.
     };
 
-    struct partial_body {
-        std::uint64_t bytes_left = 0; // Only with Content-Length.
-        chunked_decoder decoder;
-    };
-
     /// The current request. An endless stream frees it to save memory.
     struct heard {
+        explicit heard(http_connection& owner) : body(owner, *owner.link_, owner.input_, head) {}
+
         request head; // Has its views into the text.
         std::string head_text;
-        std::string body;
-        std::optional<partial_body> parts; // Set by read_body_part().
+        body_reader body;
         refusal why_refused;
     };
 
@@ -163,14 +159,12 @@ private:
     phase phase_ = phase::between;
     outlook outlook_ = outlook::keeps_alive;
     bool has_been_asked_ = false;
-    bool has_read_body_ = false;
     bool resets_on_close_ = false;
     bool owes_body_ = false; // Of a request that was answered without it.
     bool resumes_after_stream_ = false;
     std::string input_; // Read, but not yet part of anything.
-    std::unique_ptr<heard> heard_ = std::make_unique<heard>(); // Null in an endless stream.
+    std::unique_ptr<heard> heard_ = std::make_unique<heard>(*this);
     wire::clock::time_point waits_since_{}; // For a request, its rest, or the peer's end.
-    wire::clock::time_point body_end_{};
     std::size_t discarded_bytes_ = 0;
     // Shared with the handler that watches the peer of a stream, which may outlive this object.
     std::shared_ptr<http_connection*> watching_;

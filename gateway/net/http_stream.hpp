@@ -86,6 +86,8 @@ public:
     virtual void turn_away() noexcept = 0;
 
 protected:
+    friend class body_reader;
+
     /// The demand for the first `bytes` of the body. A body with a length is large from its start.
     [[nodiscard]] memory_demand body_demand(std::size_t bytes) const noexcept {
         const std::optional<std::uint64_t> length = current().content_length;
