@@ -2,11 +2,11 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
+#include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
 #include "api/resources/resources.hpp"
 #include "api/websocket/websocket_session.hpp"
-#include "api/websocket/websocket_start.hpp"
 #include "auth/policy.hpp"
 #include "base/ascii.hpp"
 
@@ -108,13 +108,14 @@ answer_t answer_replication(exchange& request) {
     names.host = request.header("Host").value_or("");
     names.public_url = request.host_url();
     std::vector<subscribe_request> asked = read_queries(request, names);
-    const bool tells_heartbeats = wants_heartbeats(request.query);
+    websocket_options options{.wants_heartbeats = wants_heartbeats(request.query)};
     const std::string* const ref = request.query.find("ref");
     if (ref != nullptr && !store::is_valid_key(*ref))
         throw problem(
             kind::invalid_parameter,
             "`ref` must be 1 to 512 bytes of UTF-8 without control characters"
         );
+    if (ref != nullptr) append_json_string(options.ref_json, *ref);
     for (subscribe_request& one : asked)
         one.allows_missing_snapshot = ref != nullptr;
     shard_services& shard = request.shard;
@@ -125,38 +126,28 @@ answer_t answer_replication(exchange& request) {
     );
     if (rejection) co_return refuse_upgrade(*rejection);
     const bool resumes = has_read_option(request.query, true);
-    // Without a credential it is asked for in the first message.
-    access rights =
-        identify(request, resumes ? ticket_rule::resumed_websocket : ticket_rule::websocket);
+    // A client without a credential must send its token in the first message.
+    const auto tickets = resumes ? ticket_rule::resumed_websocket : ticket_rule::websocket;
+    access rights = co_await authenticate(request, tickets);
     if (rights.is_anonymous() && !covers_all(rights, asked)) rights = access(nullptr);
     if (rights.is_known())
         for (const subscribe_request& one : asked)
             require_read_permission(rights, one);
     rights.take_seat();
-    const bool is_jsonld = subprotocol == "streamld.ld+json";
+    websocket_client client{shard, std::move(connection), std::move(rights)};
+    client.is_jsonld = subprotocol == "streamld.ld+json";
     websocket_start start;
-    if (rights.is_known()) {
-        const wire_format format = websocket_format(is_jsonld, connection->has_compression());
-        std::vector<subscribe_request> at_once = std::exchange(asked, {});
-        start = co_await open_subscriptions(shard, rights, std::move(at_once), format);
-    }
-    live_client who = live_client_of(request, transport::websocket);
-    who.token = rights.allowed();
-    const std::uint64_t client = client_of(request);
-    connection->attach(std::move(request.http));
+    if (client.rights.is_known())
+        start = co_await open_subscriptions(client, std::exchange(asked, {}));
+    options.waiting = std::move(asked);
+    client.who = live_client_of(request, transport::websocket);
+    client.who.token = client.rights.allowed();
+    client.names = share(std::move(names));
+    client.address_key = client_of(request);
+    client.connection->attach(std::move(request.http));
     auto session = std::make_unique<websocket_session>(
-        shard,
-        std::move(connection),
-        std::move(rights),
-        share(std::move(names)),
-        is_jsonld,
-        std::move(asked),
-        std::move(who)
+        std::move(client), std::move(options), std::move(start)
     );
-    session->set_client(client);
-    if (tells_heartbeats) session->tell_heartbeats();
-    if (ref != nullptr) session->set_url_ref(*ref);
-    session->begin(std::move(start));
     shard.sessions.spawn("websocket session", websocket_session::run(std::move(session)));
     co_return std::nullopt;
 }
