@@ -4,7 +4,6 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
-#include "api/exchange/key_wait.hpp"
 #include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"

@@ -1,12 +1,6 @@
 #include "api/routes.hpp"
 
-#include "api/durable/handlers.hpp"
-#include "api/exchange/credential.hpp"
-#include "api/exchange/handlers.hpp"
-#include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
-#include "api/read/subscribe_request.hpp"
-#include "api/resources/resources.hpp"
 #include "base/char_set.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"
@@ -18,20 +12,52 @@
 
 namespace streamld::api {
 
+// Each file in api/resources/ defines one of these.
+route_list event_routes();
+route_list publish_routes();
+route_list publish_many_routes();
+route_list publish_message_routes();
+route_list stream_routes();
+route_list consumer_routes();
+route_list replication_routes();
+route_list bucket_routes();
+route_list activity_routes();
+route_list retention_routes();
+route_list schema_routes();
+route_list subscription_routes();
+route_list mirror_routes();
+route_list ticket_routes();
+route_list monitoring_routes();
+route_list doctor_routes();
+route_list site_routes();
+
+namespace durable {
+route_list routes();
+}
+
 namespace {
 
 /// The order of a path's routes is that of the methods in its Allow header.
 const route_list table = [] {
     route_list all;
     for (const auto resource :
-         {event_routes,        publish_routes,         trim_routes,
-          publish_many_routes, publish_message_routes, single_event_routes,
-          stream_routes,       consumer_routes,        pattern_consumer_routes,
-          replication_routes,  bucket_routes,          activity_routes,
-          retention_routes,    schema_routes,          subscription_routes,
-          mirror_routes,       ticket_routes,          health_routes,
-          status_routes,       overview_routes,        doctor_routes,
-          site_routes,         document_routes})
+         {event_routes,
+          publish_routes,
+          publish_many_routes,
+          publish_message_routes,
+          stream_routes,
+          consumer_routes,
+          replication_routes,
+          bucket_routes,
+          activity_routes,
+          retention_routes,
+          schema_routes,
+          subscription_routes,
+          mirror_routes,
+          ticket_routes,
+          monitoring_routes,
+          doctor_routes,
+          site_routes})
         all.append_range(resource());
     return all;
 }();

@@ -1,10 +1,9 @@
 #include "api/session.hpp"
 
 #include "api/admission.hpp"
-#include "api/exchange/key_wait.hpp"
+#include "api/exchange/answers.hpp"
 #include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
-#include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
 #include "api/http/problem.hpp"
 #include "api/routes.hpp"

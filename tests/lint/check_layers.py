@@ -80,7 +80,7 @@ LAYERS = {
     "gateway/api/read": EXCHANGE,
     **{f"gateway/{folder}": ADMITTED for folder in SUBJECTS_OF_API},
     "gateway/api/resources": BELOW_RESOURCES,
-    "gateway/api": BELOW_RESOURCES | {"api/resources"},
+    "gateway/api": BELOW_RESOURCES,
     "gateway/config": BELOW_CONFIG,
     "gateway/server": BELOW_CONFIG | {"config"},
     "gateway/cli/common": BELOW_CLI,

@@ -7,6 +7,8 @@
 #include "auth/digest.hpp"
 #include "auth/policy.hpp"
 #include "base/name_set.hpp"
+#include "base/wakeup.hpp"
+#include "base/watchdog.hpp"
 #include "store/common/encoding.hpp"
 
 #include <utility>
@@ -223,6 +225,25 @@ void reauthorize(exchange& request) {
     if (why != ending::reconfigured) throw ended_rights(*why, request.rights.allowed().get());
     request.rights = identify(request, ticket_rule::never);
     request.rights.require(request.needed, request.stream());
+}
+
+// The wait is rare, so it polls with the shard's watchdog, and the fetching thread needs no
+// reference to a shard.
+boost::asio::awaitable<void> wait_for_keys(shard_services& shard, auth::pending_fetch fetch) {
+    const auto deadline = watchdog::clock::now() + std::chrono::seconds(3);
+    wakeup finished(shard.turn);
+    const watchdog::member poll(shard.watchdog, [&](watchdog::clock::time_point now) {
+        if (now >= deadline || fetch.source->has_finished(fetch.number)) finished.notify();
+    });
+    co_await finished.wait();
+}
+
+boost::asio::awaitable<access> authenticate(exchange& request, ticket_rule tickets) {
+    auth::pending_fetch fetch;
+    access rights = identify(request, tickets, &fetch);
+    if (!fetch.source) co_return rights;
+    co_await wait_for_keys(request.shard, std::move(fetch));
+    co_return identify(request, tickets);
 }
 
 } // namespace streamld::api

@@ -4,8 +4,11 @@
 // request or the connection does.
 
 #include "auth/grant.hpp"
+#include "auth/remote_keys.hpp"
 #include "auth/tickets.hpp"
 #include "metrics/probes.hpp"
+
+#include <boost/asio/awaitable.hpp>
 
 #include <optional>
 #include <string>
@@ -14,6 +17,7 @@
 namespace streamld::api {
 
 struct exchange;
+struct shard_services;
 
 class access {
 public:
@@ -89,5 +93,12 @@ identify(exchange& request, ticket_rule tickets, auth::pending_fetch* fetch = nu
 /// have ended. After a reload, it identifies the client again, and throws only if it lacks the
 /// right.
 void reauthorize(exchange& request);
+
+/// A token can have a key that its provider has only just published. This waits for the fetch of
+/// the keys, for at most three seconds.
+boost::asio::awaitable<void> wait_for_keys(shard_services& shard, auth::pending_fetch fetch);
+
+/// Like identify(), but waits once for keys that are being fetched.
+boost::asio::awaitable<access> authenticate(exchange& request, ticket_rule tickets);
 
 } // namespace streamld::api

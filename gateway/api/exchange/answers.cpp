@@ -4,8 +4,10 @@
 #include "api/exchange/memory.hpp"
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
+#include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/text_file.hpp"
 
 namespace streamld::api {
 
@@ -23,6 +25,15 @@ std::string capture_source_json(const store::capture_status& capture) {
     source.text("table", capture.table).raw("columns", store::column_names_json(capture.columns));
     source.close();
     return out;
+}
+
+constexpr std::size_t empty_body_bytes_max = 4096;
+
+bool has_no_content(std::string_view body) {
+    constexpr std::string_view spaces = " \t\r\n";
+    body = trimmed(without_byte_order_mark(body), spaces);
+    if (body.starts_with('{')) return trimmed(body.substr(1), spaces) == "}";
+    return body.empty() || body == "null";
 }
 
 } // namespace
@@ -197,6 +208,19 @@ void keep_from_running(exchange& request) {
     headers.emplace_back("X-Content-Type-Options", "nosniff");
     headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
     headers.emplace_back("Cross-Origin-Resource-Policy", "same-origin");
+}
+
+boost::asio::awaitable<void> require_empty_body(exchange& request, std::string_view advice) {
+    try {
+        co_await read_body(request, empty_body_bytes_max);
+        if (has_no_content(request.http->body())) co_return;
+    } catch (const problem& failure) {
+        // A 413 would suggest that a smaller body is accepted.
+        if (failure.which() != kind::payload_too_large) throw;
+    }
+    throw problem(
+        kind::invalid_payload, "this request does not accept a body; " + std::string(advice)
+    );
 }
 
 } // namespace streamld::api

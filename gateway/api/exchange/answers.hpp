@@ -70,4 +70,8 @@ void set_exposed(
 /// the gateway's origin, nor embed them in another site's.
 void keep_from_running(exchange& request);
 
+/// For a write that has no use for a body, so that a success never stands for discarded content.
+/// Throws problem unless the body is empty, `{}` or `null`. `advice` must outlive the call.
+boost::asio::awaitable<void> require_empty_body(exchange& request, std::string_view advice);
+
 } // namespace streamld::api

@@ -2,8 +2,8 @@
 // their numbers in the store, so every gateway gives the same answer, also after a restart.
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 

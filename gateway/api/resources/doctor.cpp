@@ -2,8 +2,8 @@
 // has arrived here and send events by the clock; no stream is touched, nor the store.
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"

@@ -2,10 +2,10 @@
 // It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/open_read.hpp"
 #include "api/read/replica_wait.hpp"
-#include "api/resources/resources.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
 #include "mirror/digest.hpp"

@@ -3,10 +3,10 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/memory.hpp"
+#include "api/exchange/route.hpp"
 #include "api/publish/batch_size.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
-#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 #include "base/time_slice.hpp"
 

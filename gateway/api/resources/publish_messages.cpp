@@ -3,9 +3,9 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
+#include "api/exchange/route.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/write_admission.hpp"
-#include "api/resources/resources.hpp"
 #include "api/websocket/publish_order.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "api/websocket/websocket_message.hpp"

@@ -2,17 +2,14 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
-#include "api/exchange/key_wait.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
-#include "api/resources/resources.hpp"
 #include "api/websocket/websocket_session.hpp"
 #include "auth/policy.hpp"
 #include "base/ascii.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <iterator>
 #include <set>
 #include <utility>
 

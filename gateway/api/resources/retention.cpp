@@ -2,12 +2,11 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
 #include "api/rules/rule_json.hpp"
 #include "api/rules/rule_requests.hpp"
 #include "api/streams/lagging_consumer.hpp"
-#include "auth/policy.hpp"
 #include "base/covered_names.hpp"
 #include "base/json_string.hpp"
 #include "retention/preview.hpp"

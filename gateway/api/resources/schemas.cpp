@@ -3,8 +3,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
 #include "api/rules/rule_requests.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"

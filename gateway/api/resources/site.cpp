@@ -1,13 +1,20 @@
-// What browsers load: the dashboard, the examples, the client's modules and the pages of errors.
+// The embedded files: the dashboard, the examples, the client's modules, the pages of errors, and
+// the documents in site/documents/. tests/unit/api/site/ compares those with the routes and
+// messages.
 
 #include "api/site/site.hpp"
 
 #include "api/exchange/conditions.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
+#include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/assert.hpp>
 
 #include <algorithm>
 #include <string>
@@ -59,44 +66,22 @@ curl '@/streams'
 )";
 
 std::string escape_html(std::string_view text) {
-    std::string escaped;
-    for (const char c : text) {
-        switch (c) {
-        case '&':
-            escaped += "&amp;";
-            break;
-        case '<':
-            escaped += "&lt;";
-            break;
-        case '>':
-            escaped += "&gt;";
-            break;
-        case '\'':
-            escaped += "&#39;";
-            break;
-        case '"':
-            escaped += "&quot;";
-            break;
-        default:
-            escaped += c;
-        }
-    }
+    std::string escaped(text);
+    constexpr std::pair<const char*, const char*> entities[] = {
+        {"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"'", "&#39;"}, {"\"", "&quot;"}};
+    for (const auto& [character, entity] : entities)
+        boost::replace_all(escaped, character, entity);
     return escaped;
 }
 
 /// For a build without the dashboard.
 net::response plain_front_page(std::string_view host_url) {
-    const auto url = escape_html(host_url);
     net::response answer;
     answer.set("Content-Type", "text/html; charset=utf-8");
     answer.set("Cache-Control", "no-cache");
     answer.set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
-    std::string_view rest = page_text;
-    for (auto mark = rest.find("@/"); mark != std::string_view::npos; mark = rest.find("@/")) {
-        answer.body.append(rest.substr(0, mark)).append(url);
-        rest.remove_prefix(mark + 1);
-    }
-    answer.body.append(rest);
+    answer.body =
+        boost::replace_all_copy(std::string(page_text), "@/", escape_html(host_url) + '/');
     return answer;
 }
 
@@ -211,6 +196,62 @@ answer_t get_module(exchange& request) {
     co_return answer;
 }
 
+std::string_view document_text(std::string_view name) {
+    const auto files = document_files();
+    const auto found = std::ranges::find(files, name, &site_file::name);
+    BOOST_ASSERT(found != files.end());
+    return found->bytes;
+}
+
+net::response document(std::string_view content_type, std::string text) {
+    net::response answer;
+    answer.set("Content-Type", content_type);
+    answer.set("Cache-Control", "public, max-age=3600");
+    answer.body = std::move(text);
+    return answer;
+}
+
+/// Puts `value`, as a JSON string, wherever `"{name}"` stands.
+void fill_in(std::string& text, std::string_view name, std::string_view value) {
+    const std::string mark = "\"{" + std::string{name} + "}\"";
+    std::string literal;
+    append_json_string(literal, value);
+    for (auto at = text.find(mark); at != std::string::npos;
+         at = text.find(mark, at + literal.size()))
+        text.replace(at, mark.size(), literal);
+}
+
+/// A description that names this gateway as its clients reach it.
+net::response description(const exchange& request, std::string_view name) {
+    const std::string url = request.host_url();
+    const auto parts = split_url(url).value();
+    const bool is_secure = url.starts_with("https");
+
+    std::string text{document_text(name)};
+    fill_in(text, "url", url);
+    fill_in(text, "host", parts.authority);
+    fill_in(text, "path", parts.path.empty() ? "/" : parts.path);
+    fill_in(text, "http", is_secure ? "https" : "http");
+    fill_in(text, "ws", is_secure ? "wss" : "ws");
+    return document("application/json", std::move(text));
+}
+
+answer_t get_context(exchange&) {
+    co_return document("application/ld+json", std::string{document_text("context.jsonld")});
+}
+
+answer_t get_shapes(exchange&) {
+    co_return document("text/turtle", std::string{document_text("envelope.ttl")});
+}
+
+answer_t describe_requests(exchange& request) {
+    co_return description(request, "openapi.json");
+}
+
+answer_t describe_messages(exchange& request) {
+    co_return description(request, "asyncapi.json");
+}
+
 } // namespace
 
 route_list site_routes() {
@@ -226,6 +267,10 @@ route_list site_routes() {
         route("GET", "/streamld/chart.js", right::public_, get_module).with(trait::ignores_query),
         route("GET", "/streamld/worker.js", right::public_, get_module).with(trait::ignores_query),
         route("GET", "/streamld/client.tgz", right::public_, get_module).with(trait::ignores_query),
+        route("GET", "/openapi.json", right::public_, describe_requests),
+        route("GET", "/asyncapi.json", right::public_, describe_messages),
+        route("GET", "/streamld/context.jsonld", right::public_, get_context),
+        route("GET", "/streamld/model/envelope.ttl", right::public_, get_shapes),
     };
 }
 

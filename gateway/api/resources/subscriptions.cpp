@@ -1,9 +1,9 @@
 // GET /subscriptions
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
-#include "api/resources/resources.hpp"
 #include "api/services/live_readers.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"

@@ -1,11 +1,10 @@
 // POST /tickets
 
+#include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/credential.hpp"
-#include "api/exchange/key_wait.hpp"
-#include "api/exchange/unused_body.hpp"
+#include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
-#include "api/resources/resources.hpp"
 #include "base/json_string.hpp"
 
 #include <string>

@@ -1,7 +1,5 @@
 #include "api/websocket/websocket_token.hpp"
 
-#include "api/exchange/key_wait.hpp"
-
 namespace streamld::api {
 
 constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
