@@ -115,8 +115,7 @@ public:
     }
 
     const std::chrono::milliseconds operation_timeout;
-    // These two are set once, right after the construction.
-    std::unique_ptr<backend> inner;
+    std::unique_ptr<backend> inner; // This and the next are set right after the construction.
     std::optional<engine> checked;
 
 private:
@@ -263,9 +262,8 @@ stream::read_from_consumer(std::string consumer, std::size_t limit) {
 }
 
 awaitable<offset_t> stream::first_since(std::int64_t moment) {
-    std::vector<std::int64_t> moments(1, moment);
-    const found_moments found =
-        co_await store_->raw().find_moments(name_, std::move(moments), store_->impl_->deadline());
+    const auto deadline = store_->impl_->deadline();
+    const auto found = co_await store_->raw().find_moments(name_, std::vector(1, moment), deadline);
     co_return found.offsets.empty() ? found.bounds.head + 1 : found.offsets.front();
 }
 

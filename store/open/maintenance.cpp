@@ -51,6 +51,11 @@ std::string name_of_kept(const std::string& store) {
     return free;
 }
 
+schema_state schema_state_of(const std::string& url) {
+    return is_postgres_url(url) ? postgres::schema_state_of(url)
+                                : sqlite::schema_state_of(sqlite_path(url));
+}
+
 } // namespace
 
 void require_openable(const std::string& url, std::chrono::milliseconds patience) {
@@ -153,8 +158,7 @@ move_report import_store(
 bool needs_migration(const std::string& url) {
     require_store_url(url);
     try {
-        if (is_postgres_url(url)) return postgres::schema_state_of(url).version == 1;
-        return sqlite::schema_state_of(sqlite_path(url)).version == 1;
+        return schema_state_of(url).version == 1;
     } catch (const error& failure) {
         if (failure.which() != errc::foreign) throw;
         return false;
@@ -163,18 +167,12 @@ bool needs_migration(const std::string& url) {
 
 migrate_report migrate(const std::string& url, const job_watch& watch) {
     require_store_url(url);
-    migrate_report report;
-    if (is_postgres_url(url)) {
-        report.before = postgres::schema_state_of(url);
+    const schema_state before = schema_state_of(url);
+    if (is_postgres_url(url))
         postgres::migrate_store(url, watch);
-        report.after = postgres::schema_state_of(url);
-    } else {
-        const std::string path = sqlite_path(url);
-        report.before = sqlite::schema_state_of(path);
-        sqlite::migrate_store(path, watch);
-        report.after = sqlite::schema_state_of(path);
-    }
-    return report;
+    else
+        sqlite::migrate_store(sqlite_path(url), watch);
+    return {before, schema_state_of(url)};
 }
 
 } // namespace streamld::store
