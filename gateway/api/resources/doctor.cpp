@@ -23,7 +23,7 @@ constexpr store::offset_t silence_seconds_max = 60;
 constexpr std::string_view echoed_headers[] = {
     "Host", "Idempotency-Key", "If-Match", "Last-Event-ID"};
 
-store::offset_t read_count(
+store::offset_t read_bounded_count(
     const parameters& query, std::string_view name, store::offset_t usual, store::offset_t most
 ) {
     const std::string* const text = query.find(name);
@@ -75,9 +75,9 @@ answer_t echo_path(exchange& request) {
 }
 
 answer_t send_timed_events(exchange& request) {
-    const auto events = read_count(request.query, "events", 5, timed_events_max);
+    const auto events = read_bounded_count(request.query, "events", 5, timed_events_max);
     const std::chrono::seconds silence{
-        read_count(request.query, "silence", 0, silence_seconds_max)};
+        read_bounded_count(request.query, "silence", 0, silence_seconds_max)};
     if (request.is_head) co_return event_stream_head();
     net::response head = event_stream_head();
     request.add_common_headers(head);
