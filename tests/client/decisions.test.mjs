@@ -10,8 +10,8 @@ import { importSource } from "./support/sources.mjs";
 
 const { place } = await importSource("subscriptions/placement.ts");
 const { chooseTransport } = await importSource("connection/transport_choice.ts");
-const { judgeToken } = await importSource("token_change.ts");
-const { begin } = await importSource("subscription_state.ts");
+const { judgeToken } = await importSource("auth/token_change.ts");
+const { begin } = await importSource("readers/subscription_state.ts");
 
 function reader({ start = { last: 5 }, view = {}, subject = { stream: "s" }, staleness = "", filter, sharesEagerly = false, ...progress } = {}) {
   return { subject, view, staleness, filter, sharesEagerly, nextStart: start, progress: { ...begin(start), ...progress } };

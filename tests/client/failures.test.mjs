@@ -15,7 +15,7 @@ import { until, within } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 import { importSource } from "./support/sources.mjs";
 
-const { judgeFailure } = await importSource("failures.ts");
+const { judgeFailure } = await importSource("connection/failures.ts");
 
 test("the verdict for each kind of failure", () => {
   const situations = {

@@ -139,7 +139,7 @@ for (const transport of everyTransport)
   });
 
 test("the client remembers the open subscriptions, and the last 1,000 finished ones", async () => {
-  const deliveries = new (await importSource("deliveries.ts")).Deliveries();
+  const deliveries = new (await importSource("readers/deliveries.ts")).Deliveries();
   for (let n = 0; n <= 1001; n++) {
     const delivery = { stream: `s${n}`, epoch: "e", first: 1, last: 1 };
     deliveries.add(delivery);

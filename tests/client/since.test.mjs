@@ -12,7 +12,7 @@ import { until } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 import { importSource } from "./support/sources.mjs";
 
-const { begin, nextStart, accept, ask } = await importSource("subscription_state.ts");
+const { begin, nextStart, accept, ask } = await importSource("readers/subscription_state.ts");
 const second = 1000;
 
 describe("the age where a subscription begins", () => {

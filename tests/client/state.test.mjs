@@ -7,12 +7,12 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { importSource } from "./support/sources.mjs";
 
-const state = await importSource("subscription_state.ts");
+const state = await importSource("readers/subscription_state.ts");
 const { explain, unreachable } = await importSource("errors.ts");
-const { retryDelay } = await importSource("backoff.ts");
-const { renewalDelay } = await importSource("credentials.ts");
-const { shareOut } = await importSource("event_stream_request.ts");
-const { eventStreamParser, readId, writeId } = await importSource("event_stream_parser.ts");
+const { retryDelay } = await importSource("connection/backoff.ts");
+const { renewalDelay } = await importSource("auth/credentials.ts");
+const { shareOut } = await importSource("transports/event_stream_request.ts");
+const { eventStreamParser, readId, writeId } = await importSource("transports/event_stream_parser.ts");
 
 /** As it is sent: what is undefined is not said. */
 const nextStart = (progress) => JSON.parse(JSON.stringify(state.nextStart(progress)));

@@ -51,7 +51,7 @@ const results = {
   [`${documents}/envelope.ttl`]: forms.turtle,
   [`${documents}/openapi.json`]: (text) => forms.httpSchemas().reduce(withSchema, text),
   [`${documents}/asyncapi.json`]: (text) => forms.messageSchemas().reduce(withSchema, text),
-  "web/client/src/records.ts": forms.typescript,
+  "web/client/src/protocol/records.ts": forms.typescript,
 };
 
 for (const [name, make] of Object.entries(results)) {

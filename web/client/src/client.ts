@@ -1,23 +1,22 @@
-import { callOut } from "./callout.js";
+import type { Author, Credentials, Token } from "./auth/credentials.js";
+import { onRestore, userCheckMs } from "./auth/page_restore.js";
+import type { RenewalSource } from "./auth/renewals.js";
+import { departure, type TokenChange } from "./auth/token_change.js";
 import type { Connection } from "./connection/connection.js";
-import type { Author, Credentials, Token } from "./credentials.js";
-import { Deliveries } from "./deliveries.js";
+import { judgeFailure } from "./connection/failures.js";
+import { settingsOf } from "./connection/settings.js";
 import { handedOver, StreamldError, userChanged } from "./errors.js";
-import { judgeFailure } from "./failures.js";
-import { type Ask, Http } from "./http.js";
-import { onRestore, userCheckMs } from "./page_restore.js";
-import { readEvents, readMatching } from "./pages.js";
-import { PatternReader } from "./pattern_reader.js";
-import { publishMany } from "./publish_many.js";
-import type { Carrier, Reader } from "./reader.js";
-import type { RenewalSource } from "./renewals.js";
-import { settingsOf } from "./settings.js";
-import { StreamReader } from "./stream_reader.js";
-import { type PublishSource, publishEach } from "./streaming_publish.js";
+import { type Ask, Http } from "./protocol/http.js";
+import { type Answer, type Request, toJson } from "./protocol/wire.js";
+import { Deliveries } from "./readers/deliveries.js";
+import { readEvents, readMatching } from "./readers/pages.js";
+import { PatternReader } from "./readers/pattern_reader.js";
+import type { Carrier, Reader } from "./readers/reader.js";
+import { StreamReader } from "./readers/stream_reader.js";
+import { callOut } from "./scheduling/callout.js";
+import { nextTask, withTimeout } from "./scheduling/timers.js";
 import { ConnectionSet } from "./subscriptions/connection_set.js";
-import { nextTask, withTimeout } from "./timers.js";
-import { departure, type TokenChange } from "./token_change.js";
-import type { Settings } from "./transports.js";
+import type { Settings } from "./transports/transports.js";
 import type {
   AddressedEvent,
   AnyStreams,
@@ -44,8 +43,9 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./types.js";
-import { deleteStream, listRules, ruleName, ruleUrl, setRule, streamUrl } from "./upkeep.js";
-import { type Answer, type Request, toJson } from "./wire.js";
+import { publishMany } from "./writes/publish_many.js";
+import { type PublishSource, publishEach } from "./writes/streaming_publish.js";
+import { deleteStream, listRules, ruleName, ruleUrl, setRule, streamUrl } from "./writes/upkeep.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
 

@@ -1,8 +1,8 @@
 // A stream or pattern as a keyed table, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
-import { ExternalStore } from "./external_store.js";
-import { withStale } from "./incomplete.js";
 import { pageClient } from "./page_client.js";
+import { withStale } from "./protocol/incomplete.js";
+import { ExternalStore } from "./readers/external_store.js";
 import { locateRow } from "./row_id.js";
 import { copyPayload } from "./tables/copy_payload.js";
 import type { Change, TimedRow } from "./tables/mirror.js";

@@ -1,9 +1,9 @@
 // One stream as a list that stays current, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
-import { parseDuration } from "./duration.js";
-import { ExternalStore } from "./external_store.js";
-import { addLosses, withStale } from "./incomplete.js";
 import { pageClient } from "./page_client.js";
+import { parseDuration } from "./protocol/duration.js";
+import { addLosses, withStale } from "./protocol/incomplete.js";
+import { ExternalStore } from "./readers/external_store.js";
 import { copyPayload } from "./tables/copy_payload.js";
 import type {
   Client,

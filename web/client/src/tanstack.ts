@@ -1,16 +1,16 @@
 // A stream as a collection of TanStack DB, which keeps the optimistic rows itself. The types say only what is used of that
 // package, so that nobody needs it to compile this one.
 
-import { callOut, report } from "./callout.js";
-import { withStale } from "./incomplete.js";
+import { afterRenewal, isRefusal, onTokenChange } from "./auth/renewals.js";
 import { StreamldError } from "./index.js";
 import { pageClient } from "./page_client.js";
-import { afterRenewal, isRefusal, onTokenChange } from "./renewals.js";
+import { withStale } from "./protocol/incomplete.js";
 import { locateRow, nameOf } from "./row_id.js";
+import { callOut, report } from "./scheduling/callout.js";
+import type { Cancel } from "./scheduling/timers.js";
 import { copyPayload } from "./tables/copy_payload.js";
 import type { Change } from "./tables/mirror.js";
 import { TableHandle } from "./tables/shared_table.js";
-import type { Cancel } from "./timers.js";
 import type { CollectionClient, Incomplete, TableOptions, TableSource } from "./types.js";
 import { locateWrite } from "./written.js";
 

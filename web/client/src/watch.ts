@@ -4,11 +4,12 @@
 // delivered or reported as skipped, and a call begins after each of these. Calls never overlap, so an older result
 // cannot replace a newer one.
 
-import { retryDelay } from "./backoff.js";
-import { callOut } from "./callout.js";
+import { onTokenChange } from "./auth/renewals.js";
+import { retryDelay } from "./connection/backoff.js";
 import { pageClient } from "./page_client.js";
-import { onTokenChange } from "./renewals.js";
-import { withTimeout } from "./timers.js";
+import { refuseOptions, startOptions } from "./protocol/view.js";
+import { callOut } from "./scheduling/callout.js";
+import { withTimeout } from "./scheduling/timers.js";
 import type {
   Client,
   Incomplete,
@@ -17,7 +18,6 @@ import type {
   SubscriptionState,
   TableSource,
 } from "./types.js";
-import { refuseOptions, startOptions } from "./view.js";
 
 /** The state of a watch. */
 export interface WatchStatus {

@@ -1,7 +1,7 @@
 // Puts the page together: its header, and the view that the address names.
 
 import { createClient } from "@streamld/client";
-import type { InternalOptions } from "../../client/src/settings.js";
+import type { InternalOptions } from "../../client/src/connection/settings.js";
 import { showActivity } from "./activity/activity_view.js";
 import { noHistory, record } from "./activity/history.js";
 import { parseMetrics } from "./activity/metrics.js";

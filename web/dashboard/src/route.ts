@@ -1,6 +1,6 @@
 // What the address says is shown, so that each view can be linked to: `#/streams/orders?key=eu`.
 
-import { queryOf } from "../../client/src/http.js";
+import { queryOf } from "../../client/src/protocol/http.js";
 import { type ReaderOrder, readerOrders } from "./readers/reader_list.js";
 import type { RowOrder } from "./rows/row_table.js";
 import { type Order, orders } from "./streams/order.js";

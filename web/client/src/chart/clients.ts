@@ -1,8 +1,8 @@
 // Charts with the same URL, token and identity share a client. One token function can serve several users in turn.
 
-import { fetchToken } from "../credentials.js";
+import { fetchToken } from "../auth/credentials.js";
+import { identityOf } from "../auth/token_change.js";
 import { createClient } from "../index.js";
-import { identityOf } from "../token_change.js";
 import type { Client } from "../types.js";
 import { type Access, fetchWithCookies } from "./requests.js";
 import type { ChartClient } from "./types.js";

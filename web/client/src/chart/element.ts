@@ -1,6 +1,6 @@
 // <streamld-chart>: connects the attributes to a feed and a view. The attributes also hold the user's choices.
 
-import { subjectOf } from "../token_change.js";
+import { subjectOf } from "../auth/token_change.js";
 import { Feed } from "./feed.js";
 import type { Access } from "./requests.js";
 import { appearanceOf, formatList, parseList, type Settings, settingsOf } from "./settings.js";

@@ -1,18 +1,18 @@
 // Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it reloads.
 // It drops them as soon as its token may no longer read them.
 
-import { retryDelay } from "../backoff.js";
-import { fetchToken } from "../credentials.js";
+import { fetchToken } from "../auth/credentials.js";
+import { onRestore, userCheckMs } from "../auth/page_restore.js";
+import { afterRenewal, isRefusal, onTokenChange } from "../auth/renewals.js";
+import { haveSameUser, identityOf } from "../auth/token_change.js";
+import { retryDelay } from "../connection/backoff.js";
+import { silenceMs, silenceTimeout } from "../connection/timeouts.js";
 import { unreachable } from "../errors.js";
 import type { GapError, StreamldError } from "../index.js";
-import { onRestore, userCheckMs } from "../page_restore.js";
-import type { PatternReaderOptions } from "../pattern_reader.js";
-import type { EventPage } from "../records.js";
-import { afterRenewal, isRefusal, onTokenChange } from "../renewals.js";
-import type { StreamReaderOptions } from "../stream_reader.js";
-import { silenceMs, silenceTimeout } from "../timeouts.js";
-import { type Cancel, nextTask, watchdog, withTimeout } from "../timers.js";
-import { haveSameUser, identityOf } from "../token_change.js";
+import type { EventPage } from "../protocol/records.js";
+import type { PatternReaderOptions } from "../readers/pattern_reader.js";
+import type { StreamReaderOptions } from "../readers/stream_reader.js";
+import { type Cancel, nextTask, watchdog, withTimeout } from "../scheduling/timers.js";
 import type { Client, StreamEvent, SubscriptionState } from "../types.js";
 import { advise, describeGuesses } from "./advice.js";
 import { aggregates } from "./aggregates.js";

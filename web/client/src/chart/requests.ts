@@ -1,10 +1,10 @@
 // The chart's HTTP requests.
 
-import { Addresses } from "../addresses.js";
-import { fetchToken } from "../credentials.js";
-import { Http, queryOf } from "../http.js";
-import { withTimeout } from "../timers.js";
-import { subjectOf } from "../token_change.js";
+import { fetchToken } from "../auth/credentials.js";
+import { subjectOf } from "../auth/token_change.js";
+import { Addresses } from "../protocol/addresses.js";
+import { Http, queryOf } from "../protocol/http.js";
+import { withTimeout } from "../scheduling/timers.js";
 import type { ClientOptions } from "../types.js";
 import type { Settings } from "./settings.js";
 import type { ChartClient } from "./types.js";

@@ -1,6 +1,6 @@
 // Converts between the attributes of the element and their values.
 
-import { parseDuration } from "../duration.js";
+import { parseDuration } from "../protocol/duration.js";
 import { timeOf } from "./payload.js";
 import type { ChartAttributes } from "./types.js";
 

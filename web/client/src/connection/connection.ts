@@ -1,10 +1,21 @@
-import { retryDelay } from "../backoff.js";
-import { renewalDelay, type Token } from "../credentials.js";
+import { renewalDelay, type Token } from "../auth/credentials.js";
+import type { TokenChange } from "../auth/token_change.js";
 import { explain, StreamldError } from "../errors.js";
-import { isFromProxy } from "../http.js";
-import type { Link, LinkEnd } from "../link.js";
-import { presenceRenewalMs } from "../presence.js";
-import { Ranges } from "../ranges.js";
+import { isFromProxy } from "../protocol/http.js";
+import type { Refusal, ServerMessage } from "../protocol/wire.js";
+import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "../scheduling/timers.js";
+import type { Link, LinkEnd } from "../transports/link.js";
+import { Ranges } from "../transports/ranges.js";
+import {
+  delivers,
+  prepareLink,
+  type Settings,
+  type Transport,
+  usesHttp,
+} from "../transports/transports.js";
+import type { ConnectionStatus } from "../types.js";
+import { presenceRenewalMs } from "../writes/presence.js";
+import { retryDelay } from "./backoff.js";
 import {
   fallbackMs,
   openingMs,
@@ -13,12 +24,7 @@ import {
   silenceMs,
   silenceTimeout,
   TransferAllowance,
-} from "../timeouts.js";
-import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "../timers.js";
-import type { TokenChange } from "../token_change.js";
-import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "../transports.js";
-import type { ConnectionStatus } from "../types.js";
-import type { Refusal, ServerMessage } from "../wire.js";
+} from "./timeouts.js";
 import { Traffic, type TrafficHost } from "./traffic.js";
 import {
   chooseTransport,

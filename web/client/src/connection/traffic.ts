@@ -1,21 +1,21 @@
 // The subscriptions and requests of one connection, and the state that they share. Both outlive the connection's links.
 
-import { covers, type Token } from "../credentials.js";
+import { covers, type Token } from "../auth/credentials.js";
 import { StreamldError } from "../errors.js";
-import { isProxyError, judgeFailure } from "../failures.js";
-import { Http } from "../http.js";
-import type { Link, Operation } from "../link.js";
-import { readMatching } from "../pages.js";
-import type { Ranges } from "../ranges.js";
-import { Requests } from "../requests.js";
+import { Http } from "../protocol/http.js";
+import type { Refusal, ServerMessage } from "../protocol/wire.js";
+import { readMatching } from "../readers/pages.js";
+import { withTimeout } from "../scheduling/timers.js";
 import type {
   SubscriptionChannel,
   SubscriptionHost,
 } from "../subscriptions/gateway_subscription.js";
 import { Subscriptions } from "../subscriptions/subscriptions.js";
-import { withTimeout } from "../timers.js";
-import type { Settings } from "../transports.js";
-import type { Refusal, ServerMessage } from "../wire.js";
+import type { Link, Operation } from "../transports/link.js";
+import type { Ranges } from "../transports/ranges.js";
+import type { Settings } from "../transports/transports.js";
+import { Requests } from "../writes/requests.js";
+import { isProxyError, judgeFailure } from "./failures.js";
 
 /** The timeout of `hasBacklog`. It leaves an HTTP link time to receive its first message within `openingMs`. */
 const backlogTimeoutMs = 3000;

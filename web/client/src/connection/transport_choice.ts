@@ -1,9 +1,9 @@
 // Decides when a connection falls back to another transport, retries, or returns to a better transport. The state
 // machine is pure: the connection performs the actions, and reports their outcomes as events.
 
-import { type Backoff, retryDelay } from "../backoff.js";
-import type { LinkEnd } from "../link.js";
-import { type Transport, usesHttp } from "../transports.js";
+import type { LinkEnd } from "../transports/link.js";
+import { type Transport, usesHttp } from "../transports/transports.js";
+import { type Backoff, retryDelay } from "./backoff.js";
 
 export interface TransportState {
   /** The transport of the current or last link. */

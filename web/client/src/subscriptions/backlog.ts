@@ -4,9 +4,8 @@
 // their cursor, as after a reconnect. Gaps, errors, staleness and the end of the stream therefore always come
 // from the socket.
 
-import { addLosses, hasLostRows, noticeOf } from "../incomplete.js";
-import type { Ranges } from "../ranges.js";
-import { isSparse, viewOf } from "../view.js";
+import { addLosses, hasLostRows, noticeOf } from "../protocol/incomplete.js";
+import { isSparse, viewOf } from "../protocol/view.js";
 import type {
   ClientMessage,
   Envelope,
@@ -16,7 +15,8 @@ import type {
   StreamNews,
   Subscribed,
   SubscriptionRequest,
-} from "../wire.js";
+} from "../protocol/wire.js";
+import type { Ranges } from "../transports/ranges.js";
 
 /** Fewer events do not repay the additional round trips. */
 const bulkEventsMin = 2000;

@@ -2,8 +2,8 @@
 
 import { Connection } from "../connection/connection.js";
 import { StreamldError } from "../errors.js";
-import type { Reader } from "../reader.js";
-import type { Settings } from "../transports.js";
+import type { Reader } from "../readers/reader.js";
+import type { Settings } from "../transports/transports.js";
 import { place } from "./placement.js";
 
 /** Chromium allows 255 WebSockets. Further connections would fall back to SSE, and block all requests to the host. */

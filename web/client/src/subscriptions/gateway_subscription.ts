@@ -1,13 +1,9 @@
 // One subscription at the gateway, and the readers that share it. It outlives the links of its connection, and ends with
 // its last reader. Each request replaces the previous one, and starts at the cursor of the slowest reader.
 
-import type { Token } from "../credentials.js";
-import { judgeFailure } from "../failures.js";
-import { isFromProxy } from "../http.js";
-import type { Channel } from "../link.js";
-import { unionOf } from "../local_filter.js";
-import type { Ranges } from "../ranges.js";
-import type { Reader, Upstream } from "../reader.js";
+import type { Token } from "../auth/credentials.js";
+import { judgeFailure } from "../connection/failures.js";
+import { isFromProxy } from "../protocol/http.js";
 import type {
   ClientMessage,
   GapSignal,
@@ -15,7 +11,11 @@ import type {
   Refusal,
   ServerMessage,
   StreamEnded,
-} from "../wire.js";
+} from "../protocol/wire.js";
+import { unionOf } from "../readers/local_filter.js";
+import type { Reader, Upstream } from "../readers/reader.js";
+import type { Channel } from "../transports/link.js";
+import type { Ranges } from "../transports/ranges.js";
 import { Backlog, suitsRange } from "./backlog.js";
 import { areEqual } from "./placement.js";
 

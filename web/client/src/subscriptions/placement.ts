@@ -1,9 +1,9 @@
 // Decides which subscription at the gateway serves a reader. The gateway allows one subscription to a stream or pattern
 // per connection, so a reader that cannot share one needs another connection.
 
-import { unionOf } from "../local_filter.js";
-import { canAskAlong, canJoin, type Progress } from "../subscription_state.js";
-import type { Start, Subject, View } from "../wire.js";
+import type { Start, Subject, View } from "../protocol/wire.js";
+import { unionOf } from "../readers/local_filter.js";
+import { canAskAlong, canJoin, type Progress } from "../readers/subscription_state.js";
 
 export interface ReaderFacts {
   readonly subject: Subject;

@@ -1,7 +1,7 @@
 // The subscriptions of one connection, by topic.
 
-import type { Reader } from "../reader.js";
-import { type ServerMessage, type Subject, topicOf } from "../wire.js";
+import { type ServerMessage, type Subject, topicOf } from "../protocol/wire.js";
+import type { Reader } from "../readers/reader.js";
 import { GatewaySubscription, type SubscriptionChannel } from "./gateway_subscription.js";
 
 /** The gateway's limit for the subscriptions of one connection. */

@@ -1,7 +1,9 @@
 // The newest payload of each key of a stream or pattern, kept current: what both kinds of collection are built on.
 
-import { addLosses } from "../incomplete.js";
-import type { Reader } from "../reader.js";
+import { addLosses } from "../protocol/incomplete.js";
+import { isSparse, viewOf } from "../protocol/view.js";
+import type { View } from "../protocol/wire.js";
+import type { Reader } from "../readers/reader.js";
 import { locateRow, rowId } from "../row_id.js";
 import type {
   CollectionClient,
@@ -15,8 +17,6 @@ import type {
   TableOptions,
   TableSource,
 } from "../types.js";
-import { isSparse, viewOf } from "../view.js";
-import type { View } from "../wire.js";
 import type { Written } from "../written.js";
 import { TableRows } from "./table_rows.js";
 

@@ -4,10 +4,10 @@
 // A view that opens later sees the rows only after the gateway has accepted the subscription again. The token may have
 // other permissions, and the view must include everything that was stored before it opened.
 
-import { callOut } from "../callout.js";
-import { generationOf } from "../renewals.js";
+import { generationOf } from "../auth/renewals.js";
+import { refuseOptions, startOptions, viewOf } from "../protocol/view.js";
+import { callOut } from "../scheduling/callout.js";
 import type { CollectionClient, SubscribeOptions, TableOptions, TableSource } from "../types.js";
-import { refuseOptions, startOptions, viewOf } from "../view.js";
 import type { Written } from "../written.js";
 import { Mirror, type MirrorWatcher } from "./mirror.js";
 

@@ -1,9 +1,9 @@
 // The worker's clients. Each has one credential for its whole life, and is closed when its last member leaves.
 
 import { createClient } from "../client.js";
-import type { Carrier } from "../reader.js";
-import type { InternalOptions } from "../settings.js";
-import { withTimeout } from "../timers.js";
+import type { InternalOptions } from "../connection/settings.js";
+import type { Carrier } from "../readers/reader.js";
+import { withTimeout } from "../scheduling/timers.js";
 import type { Client, ClientOptions, ConnectionStatus, OffsetSaved } from "../types.js";
 
 export interface PooledClient extends Client, Carrier {

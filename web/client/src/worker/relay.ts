@@ -1,10 +1,6 @@
 // Runs a tab's requests, and translates their results into the messages that a gateway would send.
 
 import { GapError, type StreamldError } from "../errors.js";
-import { PatternReader } from "../pattern_reader.js";
-import type { Carrier, Reader } from "../reader.js";
-import { StreamReader } from "../stream_reader.js";
-import type { PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
 import type {
   Frame,
   Refusal,
@@ -12,7 +8,11 @@ import type {
   ServerMessage,
   StreamNews,
   SubscriptionRequest,
-} from "../wire.js";
+} from "../protocol/wire.js";
+import { PatternReader } from "../readers/pattern_reader.js";
+import type { Carrier, Reader } from "../readers/reader.js";
+import { StreamReader } from "../readers/stream_reader.js";
+import type { PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
 import type { PooledClient } from "./pool.js";
 
 export interface Recipient extends Carrier {

@@ -1,12 +1,12 @@
 // The worker's end of one shared link. A tab owns its subscriptions and unanswered requests, and takes them along when
 // its token changes. They wait while the tab's credential is unknown.
 
-import { retryDelay } from "../backoff.js";
-import type { Reader } from "../reader.js";
-import { backoffOf } from "../settings.js";
-import { type Cancel, startTimeout } from "../timers.js";
+import { retryDelay } from "../connection/backoff.js";
+import { backoffOf } from "../connection/settings.js";
+import { type ClientMessage, type Refusal, type ServerMessage, topicOf } from "../protocol/wire.js";
+import type { Reader } from "../readers/reader.js";
+import { type Cancel, startTimeout } from "../scheduling/timers.js";
 import type { ConnectionStatus } from "../types.js";
-import { type ClientMessage, type Refusal, type ServerMessage, topicOf } from "../wire.js";
 import type { Member, Pool, PooledClient } from "./pool.js";
 import { type Recipient, relay, relayMatching, type Write, write } from "./relay.js";
 

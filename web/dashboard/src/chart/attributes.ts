@@ -2,7 +2,7 @@
 
 import { formatList, selectorSeparator } from "../../../client/src/chart/settings.js";
 import type { ChartChoices } from "../../../client/src/chart/types.js";
-import { parseDuration } from "../../../client/src/duration.js";
+import { parseDuration } from "../../../client/src/protocol/duration.js";
 import { type ChartRoute, isPattern } from "../route.js";
 
 export function attributesOf(route: ChartRoute) {

@@ -5,7 +5,7 @@ import type { StreamEvent } from "@streamld/client";
 import { parseList } from "../../../client/src/chart/settings.js";
 import { fieldName } from "../../../client/src/chart/text.js";
 import type { ChartClient } from "../../../client/src/chart/types.js";
-import { parseDuration } from "../../../client/src/duration.js";
+import { parseDuration } from "../../../client/src/protocol/duration.js";
 import { copyButton } from "../dom/copy_button.js";
 import { button, element, setAttribute, setText } from "../dom/element.js";
 import { findLast } from "../events/place_field.js";

@@ -1,6 +1,6 @@
 // Lists the consumers of one pattern with their saved positions, and deletes them.
 
-import { queryOf } from "../../../client/src/http.js";
+import { queryOf } from "../../../client/src/protocol/http.js";
 import type { RowView } from "../dom/drawn_rows.js";
 import { button, element, setText } from "../dom/element.js";
 import { confirmButton, Outcome } from "../dom/form_parts.js";

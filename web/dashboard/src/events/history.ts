@@ -1,8 +1,8 @@
 // Reads parts of a stream's past for the tail.
 
 import type { Incomplete } from "@streamld/client";
-import { queryOf } from "../../../client/src/http.js";
-import { addLosses } from "../../../client/src/incomplete.js";
+import { queryOf } from "../../../client/src/protocol/http.js";
+import { addLosses } from "../../../client/src/protocol/incomplete.js";
 import { envelopesOf, type PageText, readEnvelope, readPage } from "../gateway/event_text.js";
 import { readText, streamPath } from "../gateway/rest.js";
 import { wordsOf } from "./content.js";

@@ -1,6 +1,6 @@
 // A place in a stream, as people write it: a sequence number or a time.
 
-import { parseDuration } from "../../../client/src/duration.js";
+import { parseDuration } from "../../../client/src/protocol/duration.js";
 
 /** In Unix milliseconds. A time includes its whole second, unless it has a fraction or is an age. `end` is exclusive. */
 export interface Instant {

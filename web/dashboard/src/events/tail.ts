@@ -2,7 +2,7 @@
 // the past instead. Nothing is queued for a reader who looks elsewhere: the log keeps the place.
 
 import type { Client, Gap, Incomplete, Subscription, SubscriptionState } from "@streamld/client";
-import { addLosses } from "../../../client/src/incomplete.js";
+import { addLosses } from "../../../client/src/protocol/incomplete.js";
 import { count } from "../dom/format.js";
 import { Observable } from "../dom/observable.js";
 import type { Envelope } from "../gateway/event_text.js";

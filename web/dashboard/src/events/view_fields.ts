@@ -1,6 +1,6 @@
 // The controls for the filters and the conflation that the gateway applies to a tail.
 
-import { parseDuration } from "../../../client/src/duration.js";
+import { parseDuration } from "../../../client/src/protocol/duration.js";
 import { button, element } from "../dom/element.js";
 import { field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { navigate } from "../route.js";

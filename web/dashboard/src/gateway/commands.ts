@@ -1,7 +1,7 @@
 // What the dashboard changes at the gateway.
 
 import type { Retention, RetentionRule } from "@streamld/client";
-import { eachForOneEvent, queryOf } from "../../../client/src/http.js";
+import { eachForOneEvent, queryOf } from "../../../client/src/protocol/http.js";
 import { streamPath, write } from "./rest.js";
 
 export interface PublishOptions {

@@ -1,15 +1,15 @@
 // What the gateway answers to plain requests. Addresses are relative to the page, which may lie behind a proxy's prefix.
 
-import { Addresses } from "../../../client/src/addresses.js";
-import { isProxyError } from "../../../client/src/failures.js";
+import { isProxyError } from "../../../client/src/connection/failures.js";
+import { uploadMs } from "../../../client/src/connection/timeouts.js";
+import { Addresses } from "../../../client/src/protocol/addresses.js";
 import {
   type Confirms,
   Http,
   readText as readBody,
   readRefusal,
-} from "../../../client/src/http.js";
-import { uploadMs } from "../../../client/src/timeouts.js";
-import { withTimeout } from "../../../client/src/timers.js";
+} from "../../../client/src/protocol/http.js";
+import { withTimeout } from "../../../client/src/scheduling/timers.js";
 import { Observable } from "../dom/observable.js";
 import { currentToken, isRestricted, refuseToken } from "./access.js";
 

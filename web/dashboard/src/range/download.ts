@@ -1,9 +1,9 @@
 // Reads the events or the current rows of a stream as NDJSON, in the form that another gateway accepts.
 
 import type { Incomplete } from "@streamld/client";
-import { queryOf } from "../../../client/src/http.js";
-import { noticeOf } from "../../../client/src/incomplete.js";
-import type { Envelope } from "../../../client/src/wire.js";
+import { queryOf } from "../../../client/src/protocol/http.js";
+import { noticeOf } from "../../../client/src/protocol/incomplete.js";
+import type { Envelope } from "../../../client/src/protocol/wire.js";
 import { ask, requireType, streamPath } from "../gateway/rest.js";
 
 export interface DownloadRequest {

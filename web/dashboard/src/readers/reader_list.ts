@@ -1,6 +1,6 @@
 // Who reads at this gateway, as it tells it, and in which order that is shown.
 
-import type { View } from "../../../client/src/wire.js";
+import type { View } from "../../../client/src/protocol/wire.js";
 import { readJson } from "../gateway/rest.js";
 
 export interface Reader extends View {

@@ -1,7 +1,7 @@
 // The limits of a rule as people read and write them. What is shown can be typed again, and is the same number then.
 
 import type { Retention } from "@streamld/client";
-import { parseDuration } from "../../../client/src/duration.js";
+import { parseDuration } from "../../../client/src/protocol/duration.js";
 import { count, dateAndTime, plural } from "../dom/format.js";
 
 /** The largest first. */
