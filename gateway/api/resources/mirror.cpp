@@ -117,9 +117,7 @@ answer_t answer_mirror(exchange& request) {
 } // namespace
 
 route_list mirror_routes() {
-    return {
-        route("POST", "/streamld/mirror", right::subscribe, answer_mirror),
-    };
+    return {route("POST", "/streamld/mirror", right::subscribe, answer_mirror)};
 }
 
 } // namespace streamld::api

@@ -165,9 +165,7 @@ answer_t publish_to_many(exchange& request) {
 } // namespace
 
 route_list publish_many_routes() {
-    return {
-        route("POST", "/events", right::publish, publish_to_many).with_query({"status"}),
-    };
+    return {route("POST", "/events", right::publish, publish_to_many).with_query({"status"})};
 }
 
 } // namespace streamld::api

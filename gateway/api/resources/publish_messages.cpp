@@ -162,9 +162,7 @@ answer_t publish_messages(exchange& request) {
 } // namespace
 
 route_list publish_message_routes() {
-    return {
-        route("POST", "/events/messages", right::publish, publish_messages),
-    };
+    return {route("POST", "/events/messages", right::publish, publish_messages)};
 }
 
 } // namespace streamld::api

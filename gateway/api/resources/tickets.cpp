@@ -41,9 +41,7 @@ answer_t give_ticket(exchange& request) {
 } // namespace
 
 route_list ticket_routes() {
-    return {
-        route("POST", "/tickets", right::by_handler, give_ticket),
-    };
+    return {route("POST", "/tickets", right::by_handler, give_ticket)};
 }
 
 } // namespace streamld::api

@@ -117,9 +117,8 @@ boost::asio::awaitable<void> websocket_subscriptions::subscribe(const websocket_
     asked.received_at = client_.connection->received_at();
     asked.accepts_batches = message.accepts_batches();
     const std::string ref_json{message.ref_json()};
-    require_read_permission(
-        client_.rights, asked
-    ); // A refused request must not end the earlier one.
+    // A refused request must not end the earlier one.
+    require_read_permission(client_.rights, asked);
     end_subscription(asked, ending::replaced);
     const std::size_t limit_count = client_.shard.settings.subscriptions_per_connection_max;
     const auto cancelled =
