@@ -2,8 +2,8 @@
 
 namespace streamld::api {
 
-constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
-constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a client still unknown.
+constexpr std::size_t message_overhead_max = 64UZ * 1024;    // In addition to the largest payload.
+constexpr std::size_t first_message_bytes_max = 32UZ * 1024; // Enough for a token.
 constexpr std::chrono::seconds token_patience{10};
 
 constexpr net::close_cause grants_changed{1012, ending::reconfigured};
