@@ -122,7 +122,7 @@ send_failure(exchange& request, std::exception_ptr failure) {
         auto handling = row.is_repeatable() ? run_within_budget(request, row) : row.answer(request);
         auto answer = co_await std::move(handling);
         if (!answer) co_return request.http && !request.http->is_streaming();
-        // An outage may have delayed the read.
+        // An outage may have delayed a read. A write has taken effect, so it must be reported.
         if (must_wait_for_revocations(request) && !row.is_write())
             co_await wait_for_revocations(request);
         co_return send_response(request, std::move(*answer));

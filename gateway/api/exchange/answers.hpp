@@ -33,7 +33,7 @@ void append_stream(
 [[nodiscard]] std::string
 status_tag(const exchange& request, const store::stream_info& info, bool is_stale);
 
-/// That object as an answer, with the stream's ETag and the links of section 7.
+/// That object as an answer, with the stream's ETag and its links.
 [[nodiscard]] net::response
 stream_answer(const exchange& request, int status, const store::stream_info& info);
 

@@ -5,8 +5,7 @@
 #include "api/exchange/exchange.hpp"
 
 #include <span>
-#include <string_view>
-#include <vector>
+#include <stdexcept>
 
 namespace streamld::api {
 
@@ -28,6 +27,8 @@ public:
     /// and {c} is a consumer. The handler gets all variables in exchange::names.
     route(std::string_view verb, std::string_view path, right permission, handler run)
         : method(verb), pattern(path), needed(permission), answer(run) {
+        if (path.starts_with("/streams/{") && !path.starts_with("/streams/{s}"))
+            throw std::logic_error("write the stream as {s}, or its permission is not checked");
         if (method != "GET") with(trait::refused_in_drain);
     }
 

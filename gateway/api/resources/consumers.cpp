@@ -49,9 +49,7 @@ answer_t get_consumer(exchange& request) {
     const auto& stream = request.names[0];
     const auto& consumer = request.names[1];
     request.rights.require_consumer(stream, consumer);
-    // The bounds are read first. Otherwise a save and a trim between the two reads would make
-    // handled events count as lost.
-    const auto info = co_await require_stream(request, stream);
+    const auto info = co_await require_stream(request, stream); // First, as in list_consumers().
     const auto offset = co_await request.read(&store::consumer_store::get_offset, stream, consumer);
 
     const auto head = std::max(info.bounds.head, offset);
@@ -67,14 +65,14 @@ answer_t get_consumer(exchange& request) {
     co_return answer;
 }
 
-constexpr std::size_t offset_body_bytes_max = 4096;
+constexpr std::size_t consumer_body_bytes_max = 4096;
 
 answer_t save_consumer(exchange& request) {
     const bool may_rewind = request.query.flag("rewind");
     if (may_rewind) request.rights.require(auth::right::admin, request.names[0]);
     request.rights.require_consumer(request.names[0], request.names[1]);
     refuse_conditions(request.request());
-    co_await read_body(request, offset_body_bytes_max);
+    co_await read_body(request, consumer_body_bytes_max);
     const offset_to_save wanted = read_offset_body(request.http->body());
     const offset_outcome outcome =
         co_await save_offset(request.shard, request.names[0], request.names[1], wanted);
@@ -103,8 +101,6 @@ answer_t forget_consumer(exchange& request) {
     );
     co_return net::response(204);
 }
-
-constexpr std::size_t position_body_bytes_max = 4096;
 
 std::string requested_pattern(const parameters& query) {
     if (!names_pattern(query))
@@ -151,7 +147,7 @@ answer_t save_pattern_consumer(exchange& request) {
     auto wanted = named_consumer(request, auth::right::subscribe);
     if (may_rewind) request.rights.require(auth::right::admin, wanted.pattern);
     refuse_conditions(request.request());
-    co_await read_body(request, position_body_bytes_max);
+    co_await read_body(request, consumer_body_bytes_max);
     wanted.position = read_position_body(request.http->body());
     const auto saved =
         co_await save_position(request.shard, wanted, request.deadline(), may_rewind);

@@ -278,8 +278,7 @@ answer_t put_stream(exchange& request) {
         const auto state = co_await look_up(request);
         if (state.bounds.exists) co_return confirm(state, wanted);
         try {
-            auto answer = co_await make_stream(request, wanted, first);
-            co_return answer;
+            co_return co_await make_stream(request, wanted, first);
         } catch (const store::error& fault) {
             if (fault.which() != store::errc::precondition) throw;
         }

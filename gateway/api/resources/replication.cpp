@@ -1,6 +1,7 @@
 // GET /replication: the handshake of the WebSocket replication binding
 // (docs/reference/websocket.md).
 
+#include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/route.hpp"
 #include "api/http/problem.hpp"
@@ -126,6 +127,7 @@ answer_t answer_replication(exchange& request) {
     // A client without a credential must send its token in the first message.
     const auto tickets = resumes ? ticket_rule::resumed_websocket : ticket_rule::websocket;
     access rights = co_await authenticate(request, tickets);
+    refuse_while_draining(request, "work"); // It may have begun during a wait for keys.
     if (rights.is_anonymous() && !covers_all(rights, asked)) rights = access(nullptr);
     if (rights.is_known())
         for (const subscribe_request& one : asked)

@@ -15,6 +15,7 @@ namespace {
 
 answer_t give_ticket(exchange& request) {
     request.rights = co_await authenticate(request, ticket_rule::never);
+    refuse_while_draining(request, "work"); // It may have begun during a wait for keys.
     request.rights.require(auth::right::by_handler, {}); // Any token.
     refuse_conditions(request.request());
     std::string token; // Read here, since the head is gone behind the body.

@@ -72,8 +72,8 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     }
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
     // A client can always replace its token or end a subscription. A publish waits in its pipeline.
-    if (must_wait_for_revocations(client_.rights) &&
-        (type == "SubscriptionRequest" || type == "SaveOffset"))
+    if (must_wait_for_revocations(client_.rights) && type != "Publish" && type != "Authenticate" &&
+        type != "Unsubscribe")
         co_await wait_for_revocations(client_.shard, client_.rights);
     if (type == "Publish") {
         if (!publisher_) publisher_ = std::make_unique<websocket_publisher>(client_, jobs_);

@@ -70,12 +70,10 @@ void websocket_token::check(watchdog::clock::time_point now) {
     subscriptions_.stop_all(*why);
     if (why == ending::reconfigured)
         return client_.connection->start_close(grants_changed, "the gateway's grants have changed");
-    const bool is_expired = why == ending::expired;
-    client_.connection->start_close(
-        token_expired,
-        is_expired ? auth::token_rejection(client_.rights.allowed().get())
-                   : "the ticket is in use by another connection"
-    );
+    const std::string_view reason = why == ending::expired
+                                        ? auth::token_rejection(client_.rights.allowed().get())
+                                        : "the ticket is in use by another connection";
+    client_.connection->start_close(token_expired, reason);
 }
 
 } // namespace streamld::api

@@ -11,7 +11,7 @@ import { describe, test } from "node:test";
 import { makeCertificate } from "../../support/certificate.mjs";
 import { as, assertRefusesToken, bearer, jwt, operatorFile, tokenLines } from "../../support/credentials.mjs";
 import { program, runToEnd, startGateway } from "../../support/gateway.mjs";
-import { call } from "../../support/http.mjs";
+import { assertProblem, call } from "../../support/http.mjs";
 import { signingKey, startKeyServer } from "../../support/key_server.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { run } from "../../support/process.mjs";
@@ -47,6 +47,27 @@ describe("keys from a URL", { concurrency: 4 }, () => {
     const answer = await withWs(overWs, "", (client) => client.ask({ "@type": "Authenticate", token }));
     assert.equal(answer["@type"], "Authenticated");
   });
+
+  const upgrade = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13", "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" };
+  for (const [method, path, headers] of [
+    ["POST", "/tickets"],
+    ["GET", "/replication", upgrade],
+  ]) {
+    test(`a drain that begins during the wait for a new key refuses ${method} ${path}`, async (t) => {
+      const provider = await startKeyServer(t, [first]);
+      const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl, "--drain", "20s"]);
+      const keyRequest = new Promise((resolve) => (provider.respond = (_, response) => resolve(response)));
+      const answer = call(gateway, method, path, { headers: { ...headers, ...bearer(second.sign({ streamld })) }, fresh: true });
+      const keyResponse = await keyRequest;
+
+      gateway.signal("SIGTERM");
+      await logged(gateway, /draining/);
+      keyResponse.end(JSON.stringify({ keys: [second.jwk] }));
+
+      assertProblem(await answer, 503, "shutting-down");
+      await gateway.exited;
+    });
+  }
 
   test("a withdrawn key stops working after max-age, even for a cached token", async (t) => {
     const provider = await startKeyServer(t, [first, second]);

@@ -81,6 +81,15 @@ BOOST_AUTO_TEST_CASE(a_route_cannot_be_made_without_a_permission) {
     BOOST_TEST(!std::is_default_constructible_v<route>);
 }
 
+BOOST_AUTO_TEST_CASE(a_route_cannot_name_its_stream_so_that_it_would_not_be_checked) {
+    const auto make = [](std::string_view path) {
+        return streamld::api::route("GET", path, streamld::auth::right::subscribe, nullptr);
+    };
+
+    BOOST_CHECK_NO_THROW(make("/streams/{s}/head"));
+    BOOST_CHECK_THROW(make("/streams/{stream}/head"), std::logic_error);
+}
+
 BOOST_AUTO_TEST_CASE(no_route_hides_another) {
     for (const auto& row : streamld::api::all_routes())
         BOOST_TEST(find_route(row.method, row.pattern).row == &row, row.pattern);
