@@ -1,5 +1,7 @@
 #include "api/websocket/websocket_token.hpp"
 
+#include "auth/policy.hpp"
+
 namespace streamld::api {
 
 constexpr std::size_t message_overhead_max = 64UZ * 1024;    // In addition to the largest payload.
