@@ -6,6 +6,7 @@ import { captureTools } from "../../support/capture.mjs";
 import { Connection } from "../../support/connection.mjs";
 import { at, call, publish } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
+import { withSql } from "../../support/postgres.mjs";
 import { eventsFor, manyRequest, publishMany, streamNames } from "../../support/publish_many.mjs";
 import { RawConnection } from "../../support/raw.mjs";
 import { untilStalled } from "../../support/stalled_sockets.mjs";
@@ -135,11 +136,16 @@ async function waitingPolls(gateway, startCounting) {
 async function capturedChanges(gateway, startCounting) {
   const reader = follow(gateway, "SSE", { stream: "orders" });
   await subscribed(gateway, 1);
-  await startCounting();
-  for (let n = 1; n <= 5; n += 1) {
-    await captureTools(gateway).sql("UPDATE orders SET total = total + 1");
-    await reader.has(n);
+  async function update(sql) {
+    await startCounting();
+    for (let n = 1; n <= 5; n += 1) {
+      await sql("UPDATE orders SET total = total + 1");
+      await reader.has(n);
+    }
   }
+  // The gateway polls Postgres for changes, so the time to start psql would count as round trips.
+  if (gateway.engine === "postgres") await withSql(gateway.store, (db) => update((text) => db.run(text)));
+  else await update(captureTools(gateway).sql);
   reader.close();
 }
 

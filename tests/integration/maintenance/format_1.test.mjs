@@ -153,6 +153,8 @@ test("serve refuses a store that another gateway may be using, but migrate conve
   assert.equal(code, 1);
   assert.match(stderr, /streamld migrate/);
   assert.equal(await verifiedFormat(store), 1);
+  // On Postgres, the command refuses only a session that has the name of a gateway.
+  if (usesPostgres) await other.run("SET application_name = 'shop'");
   await command(["migrate", store]);
   assert.equal(await verifiedFormat(store), 2);
 });
