@@ -31,7 +31,7 @@ namespace {
 
 constexpr std::chrono::seconds probe_timeout{2}; // Probes for readiness come again soon.
 
-/// Without the streams and consumers that are not for whoever asks.
+/// Omits the streams and consumers that the client may not see.
 chosen_streams visible_to(const access& rights, const chosen_streams& all) {
     chosen_streams visible;
     visible.is_cut = all.is_cut;

@@ -16,7 +16,7 @@ import { signingKey, startKeyServer } from "../../support/key_server.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { run } from "../../support/process.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
-import { until } from "../../support/wait.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 const [first, second] = [signingKey("first"), signingKey("second")];
@@ -58,7 +58,7 @@ describe("keys from a URL", { concurrency: 4 }, () => {
       const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl, "--drain", "20s"]);
       const keyRequest = new Promise((resolve) => (provider.respond = (_, response) => resolve(response)));
       const answer = call(gateway, method, path, { headers: { ...headers, ...bearer(second.sign({ streamld })) }, fresh: true });
-      const keyResponse = await keyRequest;
+      const keyResponse = await within(keyRequest, "the request for the keys");
 
       gateway.signal("SIGTERM");
       await logged(gateway, /draining/);
