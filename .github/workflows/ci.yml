@@ -1,4 +1,4 @@
-# Tests every change. The tag vVERSION also publishes a release; see docs/development/releases.md.
+# Tests every change. The tag vVERSION also publishes a release; see RELEASING.md.
 name: CI
 
 on:

@@ -1,7 +1,7 @@
 #pragma once
 // The interface through which the command and the gateways inspect and change a database. Each
 // engine implements it in its capture/database.cpp. All calls block, and throw store::error with a
-// detail for the operator. docs/development/storage.md describes the steps of an installation.
+// detail for the operator. store/README.md describes the steps of an installation.
 
 #include "store/capture/plan.hpp"
 #include "store/errors.hpp"

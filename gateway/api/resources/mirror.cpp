@@ -1,4 +1,4 @@
-// POST /streamld/mirror: what a mirror of this gateway asks (docs/development/mirrors.md).
+// POST /streamld/mirror: what a mirror of this gateway asks (gateway/mirror/README.md).
 // It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"

@@ -44,7 +44,7 @@ BEGIN
         name text NOT NULL UNIQUE, -- The name of the trigger function, and the prefix of the triggers.
         table_name text NOT NULL,
         selection text NOT NULL,   -- The value of --columns.
-        definition text NOT NULL,  -- Empty except for a legacy capture; see docs/development/storage.md.
+        definition text NOT NULL,  -- Empty except for a legacy capture; see store/README.md.
         stream_id bigint NOT NULL  -- 0 if `stream` is a template.
     );
 

@@ -4,7 +4,7 @@
 --   name         the prefix of the names of the capture's triggers
 --   selection    the value of --columns, with a suffix if the capture has conditions
 --   definition   NULL if `stream` is a template, and otherwise empty except for a legacy capture
---                (docs/development/storage.md)
+--                (store/README.md)
 --   deletion     the journal position of the stream's last deletion before the load
 CREATE TABLE IF NOT EXISTS streamld_capture (
     stream TEXT PRIMARY KEY NOT NULL,
