@@ -49,6 +49,7 @@ test("the recipe works in an empty database, and the gateway reports what it can
   const page = await openRecipe(t, as);
   await page.run();
   assert.deepEqual(await payloads(page, "mail"), [{ order: 1 }]);
+  assert.match(await errorOf(as("shop_gateway"), "TABLE orders"), /permission denied for table orders/);
 
   await psqlOk(as("shop"), "ALTER TABLE orders DROP state");
 

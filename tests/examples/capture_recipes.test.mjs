@@ -45,6 +45,7 @@ async function followRecipe(t, framework, database) {
   if (database.path) await assertSqliteSettings(project, database.path);
 
   await project.guide.run({ until: "Drop a published column" });
+  await project.copyMigration("0002");
   await project.call("migrate", "0002");
   await until(() => project.stderr.includes("Skipped orders_1.sql"), "the warning about a database without a store");
   await project.call("roll_back", "0001");
@@ -69,6 +70,7 @@ async function followRecipe(t, framework, database) {
   await project.call("migrate", "0002");
 
   await project.guide.run();
+  await project.copyMigration("0003");
   await project.call("migrate", "0003");
   await sql("UPDATE orders SET status = 'sent' WHERE id = 2");
   assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "paid" }, 2: { id: 2, status: "sent" } });

@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { copyFile, readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -26,6 +26,7 @@ const entryPoint = `
 async function startApplication(t, guide) {
   const database = new DatabaseSync(join(guide.dir, "chat.db"), { timeout: 60_000 });
   const queries = new Map([...(await readFile(join(guide.dir, "queries.sql"), "utf8")).matchAll(/-- (.*)\n(.*)/g)].map((match) => match.slice(1)));
+  await copyFile(new URL("large_tables/Chat.jsx", import.meta.url), join(guide.dir, "Chat.jsx"));
   const script = await bundle("", { entryPoints: [], stdin: { contents: entryPoint, resolveDir: guide.dir, loader: "jsx" } });
   const application = { bytes: 0, database };
   const server = createServer((request, response) => {

@@ -27,14 +27,35 @@ async function assertSectionRuns(heading, [command, ...args]) {
 test("the SQLite statements return what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/reference/sql.md");
   await page.shell("mkdir data; streamld sql --engine sqlite | sqlite3 -bail data/streamld.db");
-  await assertSectionRuns("SQLite", ["sqlite3", "-bail", `${page.dir}/data/streamld.db`]);
+  const file = `${page.dir}/data/streamld.db`;
+  await assertSectionRuns("SQLite", ["sqlite3", "-bail", file]);
+
+  // The page describes these statements without an example.
+  const input = `SELECT sequence, key, payload FROM streamld_latest WHERE stream = 'prices' AND NOT deleted;
+    INSERT INTO streamld_close (stream) VALUES ('job-7');
+    INSERT INTO streamld_delete (stream) VALUES ('job-7');
+    DELETE FROM streamld_retention WHERE prefix = 'logs.';
+    SELECT count(*) FROM streamld_retention;`;
+  const { stdout, stderr } = await run("sqlite3", ["-bail", file], { input });
+  assert.equal(stdout, '1|tea|{"cents":350}\n0\n', stderr);
 });
 
 test("the Postgres statements return what the page shows", async (t) => {
   const gateway = await startGateway(t);
   await assertSectionRuns("Postgres", ["psql", "-XAt", "-v", "ON_ERROR_STOP=1", gateway.store]);
 
-  // The page describes these views without an example.
+  // The page describes these functions and views without an example.
+  for (const [input, expected] of [
+    [`SELECT streamld.publish_once('orders', 'order-2', '{"id":2}')`, "2"],
+    ["SELECT sequence, key, payload_text FROM streamld.latest('prices') WHERE NOT deleted", '1|tea|{"cents":350}'],
+    ["SELECT streamld.save_offset('orders', 'billing', 2)", "2"],
+    ["SELECT streamld.save_offset('orders', 'billing', 0)", "2"],
+    ["SELECT streamld.close('job-7'), streamld.delete_stream('prices')", "0|1"],
+    ["SELECT streamld.remove_retention(stream => 'orders'), streamld.remove_schema(prefix => 'bills.')", "t|t"],
+  ]) {
+    const { stdout, stderr } = await run("psql", ["-XAt", gateway.store], { input });
+    assert.equal(stdout.trim(), expected, `${input}\n${stderr}`);
+  }
   const input = `SELECT streamld.set_retention(stream => 'a', count => 9), streamld.set_schema(prefix => 'b', schema => '{}');
     SELECT stream, count FROM streamld.retention;
     SELECT prefix, schema, mode FROM streamld.schemas;

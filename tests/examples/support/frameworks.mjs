@@ -7,6 +7,8 @@
 //   describe_schema                      returns what autogenerate or a schema dump finds (not in Django)
 
 import { spawn } from "node:child_process";
+import { cp } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { openManualPage } from "../../support/manual_page.mjs";
@@ -37,10 +39,19 @@ export const rails = {
   createTable: (table) => `create_table(:${table}) { |t| t.text :status; t.integer :total; t.text :card }`,
 };
 
-/** Runs the guide up to its first migration, and starts the framework in the guide's directory. */
+const recipes = fileURLToPath(new URL("../capture_recipes", import.meta.url));
+
+/** Copies the framework's files that belong to the migration `version`, or by default those that belong to none. */
+function copyRecipe(framework, dir, version) {
+  const filter = (path) => !/\.(py|rb)$/.test(path) || /^\d+/.exec(basename(path))?.[0] === version;
+  return cp(join(recipes, framework.name.toLowerCase()), dir, { recursive: true, filter });
+}
+
+/** Copies the files that the guide lists, apart from the migrations, and starts the framework in the guide's directory. */
 export async function openProject(t, framework, store) {
   const guide = await openManualPage(t, "docs/guides/capture-migrations.md", { replace: { $STORE: store } });
-  await guide.run({ until: "Capture a table" });
+  await cp(join(recipes, "capture_script.py"), join(guide.dir, "capture_script.py"));
+  await copyRecipe(framework, guide.dir);
 
   const [program, file] = framework.command;
   const child = spawn(program, [fileURLToPath(new URL(`frameworks/${file}`, import.meta.url)), store], {
@@ -52,6 +63,7 @@ export async function openProject(t, framework, store) {
   const project = {
     guide,
     stderr: "",
+    copyMigration: (version) => copyRecipe(framework, guide.dir, version),
     async call(...command) {
       child.stdin.write(`${JSON.stringify(command)}\n`);
       return JSON.parse(await results.next(command.join(" ")));

@@ -16,7 +16,7 @@ if engine.name == "sqlite":
     use_begin_immediate(engine)
     disable_checkpoints(engine)
 folder = Path("migrations/versions")
-folder.mkdir(parents=True)
+folder.mkdir(parents=True, exist_ok=True)
 Path("migrations/env.py").write_text("""
 from alembic import context
 with context.config.attributes["engine"].connect() as connection:

@@ -15,7 +15,7 @@ if url.scheme == "sqlite":
 else:
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": url.path[1:], "OPTIONS": {"dsn": store}}
 folder = Path("shop/migrations")
-folder.mkdir()
+folder.mkdir(exist_ok=True)
 (folder / "__init__.py").touch()
 settings.configure(DATABASES={"default": database}, INSTALLED_APPS=["shop"])
 django.setup()
