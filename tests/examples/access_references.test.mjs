@@ -36,8 +36,16 @@ test("naming-streams.md: the examples, and how commands take names", async (t) =
   assert.match(await page.shell("streamld retention 'user.*.inbox' --count 5", { fails: true }), /prefix/);
 });
 
-test("authentication.md: the examples, and the requests that it says are rejected", async (t) => {
+test("authentication.md: the token file, a ticket, and the requests that it says are rejected", async (t) => {
   const page = await runPage(t, "reference/authentication.md");
+  await page.start("gateway", "streamld serve --tokens tokens");
+  const published = await page.shell(`curl -H 'Authorization: Bearer shop-token-0123456789' --json 1 ${page.url()}/streams/orders.eu/events`);
+  assert.deepEqual(JSON.parse(published), { stream: "orders.eu", sequence: 1 });
+
+  await page.shell(`TOKEN=billing-token-0123456789
+    TICKET=$(curl -X POST -H "Authorization: Bearer $TOKEN" ${page.url()}/tickets | jq -r .ticket)`);
+  await page.start("subscriber", `curl -N -H 'Accept: text/event-stream' "${page.url()}/streams/orders.eu/events?ticket=$TICKET"`);
+  await until(() => page.output("subscriber").includes('data: {"@type":"Position","cursor":1,"head":1}'), "the ticket's subscription");
 
   await assertOnlyBillingSavesOffsets(page, "$TOKEN");
   assert.equal(await statusOf(page, "-H 'Authorization: Bearer shop-token-0123456789'", "/streams/orders.eu/events"), 403);
@@ -52,8 +60,13 @@ test("authentication.md: the examples, and the requests that it says are rejecte
   assert.equal(await statusOf(page, `-b "session=$TOKEN" -H 'Origin: https://other.example'`, "/streams/orders.eu"), 403);
 });
 
-test("jwt.md: a gateway enforces the example's grant, and an audience excludes the token", async (t) => {
+test("jwt.md: a gateway enforces a signed grant, and an audience excludes the token", async (t) => {
   const page = await runPage(t, "reference/jwt.md");
+  const explanation = await page.shell(`(umask 077; openssl rand -hex 32 > jwt.key)
+    JWT=$(streamld token sign --key-file jwt.key --subscribe orders.eu --consumers billing)
+    echo "$JWT" | streamld token explain --jwt-keys jwt.key`);
+  assert.match(explanation, /^the token is valid until .*\npublish: +nothing\nsubscribe: +orders\.eu\nconsumers: +billing\n$/);
+
   await page.start("gateway", "streamld serve --jwt-keys jwt.key");
   await page.shell("STREAMLD_TOKEN=$(streamld token sign --key-file jwt.key --publish '*') streamld publish orders.eu 1");
 

@@ -16,7 +16,27 @@ async function runPage(t, name) {
 }
 
 test("http-publish.md and http.md", async (t) => {
-  const { check } = await runPage(t, "http-publish.md");
+  const { page, check } = await runPage(t, "http-publish.md");
+
+  await t.test("a retry with an idempotency key gets the original response", async () => {
+    const request = { json: { id: 4 }, headers: { "Idempotency-Key": "order-4" }, fields: { stream: "orders", sequence: 4 } };
+    await check("POST /streams/orders/events", 201, request);
+    await check("POST /streams/orders/events", 201, request);
+  });
+
+  await t.test("an empty body closes a stream", async () => {
+    await check("POST /streams/job.7/events?close=true", 200, { fields: { stream: "job.7", head: 0, closed: true } });
+  });
+
+  await t.test("a Publish message over HTTP", async () => {
+    const response = await fetch(`${page.url()}/events/messages`, {
+      method: "POST",
+      headers: { "Content-Type": "application/x-ndjson" },
+      body: '{"@type":"Publish","stream":"audit","payload":{"user":1},"idempotencyKey":"login-1"}\n',
+    });
+    assert.equal(response.status, 200);
+    assert.deepEqual(await response.json(), { results: [{ "@type": "Published", stream: "audit", sequence: 1 }] });
+  });
 
   await t.test("conditional requests", async () => {
     const publishIf = (headers, stream, status) => check(`POST /streams/${stream}/events`, status, { json: 1, headers });
@@ -73,9 +93,20 @@ test("http-read.md", async (t) => {
   const { etag } = (await check("GET /streams/orders/events", 200)).headers;
 
   await check("GET /streams/orders/events", 304, { headers: { "If-None-Match": etag } });
+  const backward = await check("GET /streams/orders/events?before=4&limit=2", 200, { fields: { after: 1 } });
+  assert.deepEqual(
+    backward.json.events.map((event) => event.sequence),
+    [2, 3],
+  );
+  await check("GET /streams/orders/events?since=-2h&until=-1h", 200, { fields: { events: [] } });
+  await check("GET /streams/orders/events?after=4&wait=1", 200, { fields: { events: [], after: 4, next: 4, head: 4, oldestAvailable: 1 } });
+  const range = await check("GET /streams/orders/events?last=1", 200, { headers: { Accept: "application/x-ndjson" } });
+  assert.partialDeepStrictEqual(JSON.parse(range.text), { streamId: "orders", sequence: 4, isSnapshot: false, payload: { id: 4 } });
   await check("GET /streams/orders/events?before=4&after=1", 400);
   await check("GET /events?prefix=orders&before=4", 400);
   await check("GET /streams/orders/events/2", 200, { fields: { sequence: 2, payload: { id: 2 } } });
+  const billing = { consumer: "billing", stream: "orders", offset: 3, head: 4, lag: 1, lost: 0 };
+  await check("GET /streams/orders/consumers/billing", 200, { fields: billing });
   await check("GET /streams/orders/consumers", 200, { fields: { consumers: [{ consumer: "billing", offset: 3, lag: 1, lost: 0 }] } });
   await check("DELETE /streams/orders/consumers/billing", 204);
   await check("DELETE /streams/orders/events?through=3", 200);
@@ -86,6 +117,17 @@ test("buckets.md", (t) => runPage(t, "buckets.md"));
 
 test("http-admin.md", async (t) => {
   const { check } = await runPage(t, "http-admin.md");
+
+  await check("DELETE /streams/orders/events?through=1", 200, { fields: { stream: "orders", removed: 1, oldestAvailable: 2, head: 4 } });
+  await check("PUT /streams/orders/retention?dry-run=true", 200, {
+    json: { count: 1 },
+    fields: { streams: [{ stream: "orders", events: 2, kept: 1, held: 0, consumers: [] }], examined: 1, exempt: 0 },
+  });
+  const schema = { type: "object" };
+  await check("PUT /schemas?prefix=job.&mode=count", 200, {
+    json: schema,
+    fields: { prefix: "job.", mode: "count", source: "store", misfits: 0, schema },
+  });
 
   for (const [ofStream, ofPrefix, json] of [
     ["retention", "retention", { count: 1000, guardConsumers: true }],
@@ -112,7 +154,9 @@ test("http-admin.md", async (t) => {
 test("http-monitoring.md, and the internal paths that http.md names", async (t) => {
   const { page, check } = await runPage(t, "http-monitoring.md");
   const headers = { Host: "other.example" };
+  await page.shell("streamld publish orders 1 2 3 4");
 
+  await check("GET /streams/orders/activity?from=-3h&steps=3", 200, { fields: { after: 0, counts: [0, 0, 4], head: 4, oldestAvailable: 1 } });
   assert.equal((await check("GET /healthz", 200, { headers })).text.trim(), "ok");
   assert.match((await check("GET /metrics", 200)).text, /^streamld_connections /m);
   await check("GET /metrics", 403, { headers });
