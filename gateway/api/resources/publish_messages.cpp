@@ -97,6 +97,14 @@ public:
         }
     }
 
+    /// The first failure that can be retried, or else the first failure.
+    [[nodiscard]] std::optional<problem> failure() const {
+        // The error shutting-down promises that the request has stored nothing.
+        if (has_stored_ && failure_ && failure_->which() == kind::shutting_down)
+            return problem(kind::store_unavailable, "the gateway is shutting down");
+        return failure_;
+    }
+
 private:
     boost::asio::awaitable<void>
     publish(store::append_request append, std::string ref_json, std::string& answer) {
@@ -114,6 +122,7 @@ private:
             const auto stored = co_await std::move(publishing);
             answer = published_answer(stream, stored, closes, ref_json);
             order_.finish(stream);
+            has_stored_ = true;
         } catch (const problem& refused) {
             fail(refused);
         } catch (const store::error& refused) {
@@ -123,7 +132,10 @@ private:
 
     std::string
     reject(const problem& refused, std::string_view ref_json, std::string_view stream = {}) {
-        request_.shard.counters.publishes_rejected.add();
+        if (failure_) request_.shard.counters.publishes_rejected.add(); // The response counts one.
+        if (!failure_ ||
+            (is_temporary_failure(refused.which()) && !is_temporary_failure(failure_->which())))
+            failure_ = refused;
         request_.shard.client_log.refused_message(address_, refused.log_reason(), stream);
         return refused.to_message(ref_json);
     }
@@ -133,6 +145,8 @@ private:
     own_names names_;
     std::string address_ = to_string(request_.client());
     publish_order order_;
+    std::optional<problem> failure_;
+    bool has_stored_ = false;
 };
 
 answer_t publish_messages(exchange& request) {
@@ -149,13 +163,16 @@ answer_t publish_messages(exchange& request) {
     co_await jobs.join_though_cancelled();
     co_await boost::asio::this_coro::throw_if_cancelled(true);
 
-    net::response response = json_answer(200);
-    response.body = R"({"results":[)";
+    std::string results = "[";
     for (const std::string& answer : answers) {
         if (answer.empty()) throw problem(kind::internal, "the gateway's log has the details");
-        response.body.append(&answer == answers.data() ? "" : ",").append(answer);
+        results.append(results.size() > 1 ? "," : "").append(answer);
     }
-    response.body += "]}";
+    results += ']';
+    if (auto failure = publisher.failure())
+        co_return failure->with_results(std::move(results)).to_response();
+    net::response response = json_answer(200);
+    json_object(response.body).raw("results", results).close();
     co_return response;
 }
 

@@ -9,12 +9,12 @@ namespace {
 // Bounds the memory for failures that their client never repeats.
 constexpr std::size_t idle_pipelines_max = 1024;
 
+} // namespace
+
 bool is_temporary_failure(kind failure) noexcept {
     return failure == kind::store_unavailable || failure == kind::too_many_requests ||
            failure == kind::shutting_down;
 }
-
-} // namespace
 
 store::pipeline_place publish_order::begin(const std::string& stream, bool is_pipelined) {
     pipeline& own = pipelines_[stream];

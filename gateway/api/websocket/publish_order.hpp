@@ -12,6 +12,8 @@
 
 namespace streamld::api {
 
+[[nodiscard]] bool is_temporary_failure(kind failure) noexcept;
+
 class publish_order {
 public:
     /// Registers a publish, which must later be passed to finish() or fail(). Throws problem

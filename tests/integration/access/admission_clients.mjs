@@ -45,8 +45,6 @@ async function outcomeOf(pendingResponse, isWrite) {
     if (response.statusCode !== 200) throw error;
     return { result: aborted, text };
   }
-  const [message] = text.startsWith('{"results":[{"@type":"Error"') ? JSON.parse(text).results : [];
-  if (message) return { result: message.type, text };
   if (response.statusCode < 300) return { result: isWrite ? served : empty, text };
   const answer = new Answer(response, Buffer.from(text));
   const result = answer.json.type.replace("/problems/", "");

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { it } from "node:test";
 import { startGateway } from "../../support/gateway.mjs";
 import { assertProblem, call, readAll } from "../../support/http.mjs";
+import { metric } from "../../support/metrics.mjs";
 import { manyRequest } from "../../support/publish_many.mjs";
 
 const message = (stream, payload, rest) => ({ "@type": "Publish", stream, payload, ...rest });
@@ -27,7 +28,8 @@ it("each line gets an answer, and an invalid one does not affect the others", as
     message("a", 5),
   ]);
 
-  assert.equal(answer.status, 200);
+  assert.deepEqual([answer.status, answer.json.type], [400, "/problems/invalid-request"]);
+  assert.equal(await metric(gateway, "streamld_publishes_rejected_total"), 5);
   assert.deepEqual(outcomesOf(answer), [1, "invalid-request", "invalid-request", "invalid-request", "invalid-parameter", 2, "stream-closed"]);
   assert.match(answer.json.results[1].detail, /such as \{"@type":"Publish"/);
   assert.deepEqual([answer.json.results[0].ref, answer.json.results[2].ref], ["first", 2]);
@@ -45,6 +47,16 @@ it("each message counts for the rate limit, and none overtakes one that has exce
     outcomes,
     lines.map((_, n) => (n < stored ? n + 1 : "too-many-requests")),
   );
+});
+
+it("the status is that of a failure that can be retried, and 200 only if all messages were stored", async (t) => {
+  const gateway = await startGateway(t, { args: ["--publish-rate", "10"] });
+  assert.equal((await send(gateway, [message("a", 1), message("b", 1)])).status, 200);
+
+  const answer = await send(gateway, ["{", ...Array(255).fill(message("a", 2))]);
+
+  assert.deepEqual([answer.status, answer.json.results.length], [429, 256]);
+  assert.ok(answer.headers["retry-after"]);
 });
 
 it("a request with too many messages or with the wrong headers stores nothing", async (t) => {

@@ -163,7 +163,8 @@ export class HttpLink implements Link {
         body: group.map((message) => encode(message)).join("\n"),
         confirms: ({ results }) => (results as unknown[]).length === group.length,
       })
-      .catch(() => {});
+      // An error has the results too, unless the request has failed as a whole.
+      .catch((error) => error.results?.length === group.length && error);
     this.#groupFailures = answer ? 0 : this.#groupFailures + 1;
     this.#writesAlone = 4 ** this.#groupFailures - 1;
     group.forEach(({ ref }, index) => {
