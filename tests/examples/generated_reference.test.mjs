@@ -44,7 +44,7 @@ describe("the reference that is generated from the program", () => {
   });
   after(() => rm(generated, { recursive: true, force: true }));
 
-  for (const page of ["settings.md", "commands.md", "metrics.md"]) {
+  for (const page of ["settings.md", "commands.md", "metrics.md", "errors.md"]) {
     test(`${page} is current (if not, run ./dev docs)`, async () => {
       assert.equal(await read(root, "docs/reference", page), await read(generated, page));
     });

@@ -96,7 +96,7 @@ def subjects() -> list[Subject]:
                 "add a heading with its @type to websocket.md, or with its event name to sse.md"),
         Subject("problem type", set(re.findall(r'\{"([a-z-]+)"', (ROOT / "gateway/base/problem_type.hpp").read_text())),
                 documented_problems(), 25, "add a row to the table in docs/operations/monitoring.md"),
-        Subject("error", set(slugs), in_headings("errors.md", r"^`?([a-z-]+)`?$"), 22, "add a heading to errors.md"),
+        Subject("error", set(slugs), in_headings("errors.md", r"^`?([a-z-]+)`?$"), 22, regenerate),
     ]
 
 

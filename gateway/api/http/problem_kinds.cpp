@@ -1,4 +1,4 @@
-// The explanation of each error. docs/reference/errors.md describes the same errors in more detail.
+// The explanation of each error. `./dev docs` copies it into docs/reference/errors.md.
 
 #include "api/http/problem.hpp"
 
@@ -19,185 +19,203 @@ constexpr problem_page pages[] = {
      "Invalid name",
      "A stream name, consumer name or key must be 1 to 512 bytes of UTF-8 without control "
      "characters. Stream and consumer names must not be `.` or `..`. In a path, write a name as "
-     "one percent-encoded segment (`/` becomes `%2F`). If an event has no key, omit the key "
-     "instead of sending an empty one.",
+     "one percent-encoded segment. If an event has no key, omit the key instead of sending an "
+     "empty one.",
      do_not_retry},
     {kind::invalid_cursor,
      "invalid-cursor",
      400,
      "Invalid cursor",
-     "A cursor, sequence number or offset must be an integer from 0 to 9007199254740991, written "
-     "without leading zeros. Status 422 means that the number is valid but greater than the "
-     "stream's head (its newest sequence number).",
+     "A sequence number, cursor, offset, position or Last-Event-ID is malformed. A number must be "
+     "an integer from 0 to 9007199254740991, without leading zeros. Status 422 means that you "
+     "tried to save an offset that is greater than the stream's head.",
      do_not_retry},
     {kind::invalid_parameter,
      "invalid-parameter",
      400,
      "Invalid parameter",
      "A query parameter, header or message field is malformed, unknown, repeated or missing, or "
-     "conflicts with another one. The gateway rejects unknown names so that a typo cannot go "
-     "unnoticed.",
+     "conflicts with another one. The `detail` identifies it.",
      do_not_retry},
     {kind::invalid_payload,
      "invalid-payload",
      400,
      "Invalid payload",
-     "The body is empty or is not valid for its content type. JSON must be a single value in "
-     "UTF-8, nested at most 64 levels deep. An application/ld+json body must be an object.",
+     "The body is not a valid payload (docs/reference/payloads.md), or not what the endpoint "
+     "requires.",
      do_not_retry},
     {kind::invalid_request,
      "invalid-request",
      400,
      "Invalid request",
-     "The request is not valid HTTP, its URL or headers are too long, or it arrived too slowly. On "
-     "a WebSocket, the message is not a JSON object with a known @type.",
+     "The request is malformed or has more than one credential. On a WebSocket, the message is not "
+     "a JSON object with a known `@type`. These cases have another status:\n\n"
+     "- 408: The request exceeded --head-timeout or --body-timeout.\n"
+     "- 414: The URL is too long. Use a pattern instead of many `stream` parameters.\n"
+     "- 417: The Expect header is not `100-continue`.\n"
+     "- 421: The request is for another site than its HTTP/2 connection. Repeat it on a new "
+     "connection.\n"
+     "- 431: The headers are too large, often because of cookies.\n"
+     "- 501: The Transfer-Encoding lists another coding before `chunked`.",
      do_not_retry},
     {kind::payload_too_large,
      "payload-too-large",
      413,
      "Payload too large",
-     "An event, a batch or the request body exceeds a limit of this gateway (--max-payload, "
-     "--max-batch or --max-body). Send less data per request, or raise the limit.",
+     "An event exceeds --max-payload, a batch has more events than --max-batch, or the body "
+     "exceeds --max-body. Nothing was stored, except the earlier lines of a streaming publish. "
+     "Store a large file elsewhere, and publish its URL.",
      do_not_retry},
     {kind::unknown_path,
      "unknown-path",
      404,
      "Unknown path",
-     "The gateway has no endpoint at this path. A stream's events are at /streams/{name}/events. A "
-     "slash in the name must be written as %2F.",
+     "The gateway has no endpoint at this path. A slash in a stream name must be written as `%2F`. "
+     "If you did that, check that your proxy does not decode it.",
      do_not_retry},
     {kind::unknown_stream,
      "unknown-stream",
      404,
      "Unknown stream",
-     "The stream was never created, or it was deleted. A stream is created by its first event or "
-     "by PUT /streams/{name}. You can subscribe to a stream before it exists; the subscription "
-     "waits for the first event.",
+     "The stream was never created, or it was deleted. Names are case-sensitive. You can subscribe "
+     "to a stream before it exists.",
      "after the stream has been created"},
     {kind::unknown_event,
      "unknown-event",
      404,
      "Unknown event",
-     "The stream has no event with this sequence number yet. Sequence numbers start at 1.",
+     "The sequence number is 0 or greater than the stream's head.",
      "after the event has been published"},
     {kind::event_gone,
      "event-gone",
      410,
      "Event gone",
-     "The event was trimmed. GET /streams/{name} returns the sequence number of the oldest "
-     "remaining event as `oldestAvailable`.",
+     "A trim or a retention rule has removed the event. The stream's description has the oldest "
+     "remaining one as `oldestAvailable`.",
      do_not_retry},
     {kind::precondition_failed,
      "precondition-failed",
      412,
      "Precondition failed",
      "The stream does not meet the condition in If-Match or If-None-Match, usually because another "
-     "client published first. The `head` field of the error contains the stream's current head.",
+     "client published first.",
      "after reading the events up to `head`, with an updated condition"},
     {kind::idempotency_conflict,
      "idempotency-conflict",
      422,
      "Idempotency conflict",
-     "This Idempotency-Key was already used on this stream for a publish with a different body, "
-     "key, content type, `snapshot` flag or `close` flag.",
-     "with a new Idempotency-Key"},
+     "The idempotency key was already used on this stream for a different publish, so nothing was "
+     "stored. A retry must send exactly the same bytes, and therefore must not generate a new "
+     "timestamp.",
+     "with a new idempotency key, if this is a new event"},
     {kind::schema_violation,
      "schema-violation",
      422,
      "Schema violation",
      "An event does not match the stream's JSON Schema, so nothing was stored. The `errors` field "
-     "has a JSON Pointer to each invalid value. GET /streams/{name}/schema returns the schema.",
+     "has a JSON Pointer to each invalid value.",
      do_not_retry},
     {kind::consumers_behind,
      "consumers-behind",
      409,
      "Consumers behind",
      "A trim or deletion with guard=consumers would remove events that a consumer has not "
-     "processed. Nothing was removed.",
+     "processed. Nothing was removed. To list those consumers, send the trim with dry-run=true "
+     "instead.",
      "after the consumer has caught up or has been deleted"},
     {kind::stream_closed,
      "stream-closed",
      409,
      "Stream closed",
-     "The stream accepts no more events, because a publisher closed it or a gateway closed it as "
-     "abandoned. Its events can still be read. The `head` field of the error contains the sequence "
-     "number of the last event.",
+     "A publisher has closed the stream, or a gateway has closed it as abandoned. Its events can "
+     "still be read. An SSE reconnect gets this error at the end of an abandoned stream. If you "
+     "have retried a closing publish without an idempotency key, the event at `head` shows whether "
+     "your first attempt succeeded.",
      "no; publish to another stream"},
     {kind::unauthorized,
      "unauthorized",
      401,
      "Unauthorized",
-     "The request has no token, or its token or ticket is invalid or has expired. Send a valid "
-     "token as `Authorization: Bearer <token>`.",
+     "The request has no valid token, ticket or webhook signature. The response does not reveal "
+     "why a token is invalid, but the gateway's log and `streamld token explain` do. If a new "
+     "token counts as expired or not valid yet, synchronize the clocks or set --jwt-leeway. If a "
+     "webhook is refused, check its secret and its timestamp.",
      "with a new token or ticket"},
     {kind::forbidden,
      "forbidden",
      403,
      "Forbidden",
-     "The token lacks the required permission, or the gateway does not allow the request's Origin "
-     "(see --allow-origin) or Host (see --public-url). A gateway without tokens refuses the "
-     "requests of a proxy. A mirror also returns this error for a "
-     "publish to a stream that it copies, and a read replica for every write.",
+     "The `detail` names one of these causes:\n\n"
+     "- The token lacks a permission, or its `consumers` list lacks the consumer. WWW-Authenticate "
+     "then contains insufficient_scope.\n"
+     "- The web page's origin is not in --allow-origin. Browsers report this as a CORS error.\n"
+     "- The gateway has no tokens, and the request comes through a proxy or has another Host. "
+     "Require tokens or add --insecure-open, and set --public-url to the URL that clients use.\n"
+     "- The stream is a mirror's copy, or the gateway is a read replica. Write to the upstream "
+     "gateway or to the primary.\n"
+     "- A signed webhook tried to close the stream, or to publish a snapshot or tombstone. Allow "
+     "that in the --webhooks file.",
      do_not_retry},
     {kind::too_many_requests,
      "too-many-requests",
      429,
      "Too many requests",
-     "A limit was reached: connections to the gateway, connections from your IP address, "
-     "subscriptions on this connection, the publish rate (--publish-rate), or the gateway's "
-     "memory.",
-     "after the number of seconds in the Retry-After header"},
+     "The request exceeds a limit on connections, subscriptions, publishes or memory "
+     "(docs/reference/limits.md). Share a connection among subscriptions, subscribe to a pattern, "
+     "or publish in batches. If memory is short, use smaller batches and pages.",
+     "after the time in Retry-After"},
     {kind::store_unavailable,
      "store-unavailable",
      503,
      "Store unavailable",
-     "The gateway cannot read or write its store at the moment, or has not yet fetched the keys "
-     "that verify the token. If the request was a publish, the "
-     "event may have been stored anyway, unless `detail` says that nothing was stored.",
-     "after the number of seconds in the Retry-After header. Retry a publish with the same "
-     "Idempotency-Key, or the event may be stored twice"},
+     "The gateway cannot use its store at the moment. Postgres may be unreachable or read-only, a "
+     "mirror or a replica may lag, or an operator may have to repair the store or a JSON Schema. A "
+     "publish may have been stored anyway.\n\n"
+     "Nothing was stored if the disk is full, if another transaction has kept the stream locked, "
+     "if more publishes are waiting than --max-waiting-publishes allows, or if the gateway has not "
+     "yet fetched the keys that verify the token.",
+     "after the time in Retry-After, and a publish only with the same idempotency key"},
     {kind::shutting_down,
      "shutting-down",
      503,
      "Shutting down",
-     "The gateway is shutting down. It did not start processing the request.",
-     "immediately on another gateway, or on this one after the number of seconds in the "
-     "Retry-After header"},
+     "The gateway is shutting down, and did not start processing the request. Even a publish "
+     "without an idempotency key can therefore be sent again.",
+     "at once on another gateway, or on this one after the time in Retry-After"},
     {kind::not_acceptable,
      "not-acceptable",
      406,
      "Not acceptable",
-     "This endpoint cannot respond with any of the media types in the Accept header.",
+     "The endpoint cannot respond with any media type in the Accept header.",
      do_not_retry},
     {kind::method_not_allowed,
      "method-not-allowed",
      405,
      "Method not allowed",
-     "This path does not support the request method. The Allow header lists the supported methods.",
+     "The path supports only the methods in the Allow header. A common cause is publishing to "
+     "/streams/{name} instead of /streams/{name}/events.",
      do_not_retry},
     {kind::unsupported_media_type,
      "unsupported-media-type",
      415,
      "Unsupported media type",
-     "The Content-Type is not a valid media type, or it has an unknown profile or a charset other "
-     "than UTF-8. Compressed bodies and forms that do not contain JSON also cause this error. To "
-     "send JSON with curl, use --json instead of -d.",
+     "The Content-Type is invalid, or the body is compressed or in another unsupported form "
+     "(docs/reference/payloads.md). To send JSON with curl, use `--json` instead of `-d`.",
      do_not_retry},
     {kind::upgrade_required,
      "upgrade-required",
      426,
      "Upgrade required",
-     "This path accepts only WebSocket connections. If you used a WebSocket client, check that "
-     "your proxy forwards the Upgrade and Connection headers.",
+     "The path accepts only WebSocket connections of version 13. If you used a WebSocket client, "
+     "check that your proxy uses HTTP/1.1 and forwards the Upgrade and Connection headers.",
      do_not_retry},
     {kind::internal,
      "internal",
      500,
      "Internal error",
-     "An unexpected error occurred in the gateway, and its log has the details. If the request was "
-     "a publish, the event may have been stored anyway.",
-     "possible, but retry a publish with the same Idempotency-Key, or the event may be stored "
-     "twice"},
+     "An unexpected error occurred in the gateway. Its log has the cause, with the message `a "
+     "request failed`. A publish may have been stored anyway.",
+     "yes, but a publish only with the same idempotency key"},
 };
 
 constexpr bool is_in_order() {

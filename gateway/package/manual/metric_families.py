@@ -7,7 +7,8 @@ import sqlite3
 import subprocess
 import tempfile
 import time
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from http.client import HTTPConnection
 from pathlib import Path
@@ -83,7 +84,9 @@ def parse(exposition: str) -> list[Family]:
     return families
 
 
-def metric_families(program: str) -> list[Family]:
+@contextmanager
+def temporary_gateway(program: str) -> Iterator[str]:
+    """Yields the directory that request() and scrape() take."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith("STREAMLD_")}
     with tempfile.TemporaryDirectory(prefix="streamld-") as directory, socket.socket() as key_server:
         key_server.bind(("127.0.0.1", 0))
@@ -98,6 +101,11 @@ def metric_families(program: str) -> list[Family]:
                 first_line = gateway.stdout.readline() if gateway.stdout else b""
                 if not first_line.startswith(b"listening on"):
                     raise RuntimeError(f"the gateway did not start: {first_line!r}")
-                return parse(scrape(directory))
+                yield directory
             finally:
                 gateway.kill()
+
+
+def metric_families(program: str) -> list[Family]:
+    with temporary_gateway(program) as directory:
+        return parse(scrape(directory))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""reference_pages.py PROGRAM DIRECTORY: writes settings.md, commands.md and metrics.md. `./dev docs` runs it."""
+"""reference_pages.py PROGRAM DIRECTORY: writes the generated pages of the reference. `./dev docs` runs it."""
 
 import posixpath
 import re
@@ -9,9 +9,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from help_text import Block, Command, Row, commands_of, help_of
-from metric_families import Family, metric_families
+from metric_families import Family, metric_families, request, temporary_gateway
 
 NOTICE = "<!-- Generated from the program by `./dev docs`. Do not edit. -->"
+ROOT = Path(__file__).resolve().parents[3]
+ERRORS_NOTICE = "<!-- The rest is generated from the program by `./dev docs`. Do not edit it. -->"
 
 SETTINGS_INTRODUCTION = """\
 This page lists every setting of `streamld serve`. You can give a setting as an option (`--max-payload 2MB`), as an
@@ -228,9 +230,35 @@ def metrics_page(program: str) -> Iterator[str]:
             yield from filter(None, (f"### `{family.name}`", paragraph(family.help), labels))
 
 
+def list_item(line: str) -> str:
+    text = inline(line.removeprefix("- "))
+    return textwrap.fill(text, 120, initial_indent="- ", subsequent_indent="  ", break_on_hyphens=False)
+
+
+def error_section(slug: str, status: str, text: str) -> Iterator[str]:
+    """`text` is the page at /problems/SLUG: a title, the explanation, and when to retry."""
+    _, first, *rest, retry = text.strip().split("\n\n")
+    blocks = [f"Status {status}. {first}", *rest]
+    if "would fail again" not in retry:  # The page states this default once.
+        blocks[-1] += f" {retry}"
+    yield f"### {slug}"
+    for block in blocks:
+        yield "\n".join(map(list_item, block.split("\n"))) if block.startswith("- ") else paragraph(block)
+
+
+def errors_page(program: str) -> Iterator[str]:
+    """Keeps the written part of the page."""
+    yield (ROOT / "docs/reference/errors.md").read_text().split(ERRORS_NOTICE)[0] + ERRORS_NOTICE
+    kinds = re.findall(r'"([a-z-]+)",\s+(\d+),', (ROOT / "gateway/api/http/problem_kinds.cpp").read_text())
+    with temporary_gateway(program) as directory:
+        for slug, status in sorted(kinds, key=lambda kind: kind[1]):
+            yield from error_section(slug, status, request(directory, "GET", f"/problems/{slug}"))
+
+
 def main(program: str, directory: Path) -> None:
     directory.mkdir(parents=True, exist_ok=True)
-    for name, page in (("settings", settings_page), ("commands", commands_page), ("metrics", metrics_page)):
+    pages = {"settings": settings_page, "commands": commands_page, "metrics": metrics_page, "errors": errors_page}
+    for name, page in pages.items():
         (directory / f"{name}.md").write_text("\n\n".join(page(program)) + "\n", encoding="utf-8")
 
 
