@@ -2,8 +2,17 @@
 #
 #     docker compose -f docker/compose.yml up --build
 #
-# The proxy listens on http://localhost:8080 and https://localhost:8443. To use another proxy, set PROXY=haproxy or
-# PROXY=caddy. See docs/operations/containers.md.
+# The proxy listens on http://localhost:8080 and https://localhost:8443. See docs/operations/containers.md.
+#
+# Compose reads these variables from the environment, or from docker/.env:
+#
+#     PROXY                  The proxy to run: nginx (default), haproxy or caddy.
+#     PUBLIC_URL             The gateway's --public-url (default: https://localhost:8443).
+#     STREAMLD_ALLOW_ORIGIN  The gateway's --allow-origin (default: none).
+#     POSTGRES_PASSWORD      The database password for compose.postgres.yml (default: change-me).
+#
+# To pass other options to the gateway, add them to its "command". compose.public.yml replaces that command.
+# Docker's default seccomp profile blocks io_uring, so the gateway uses ordinary system calls.
 
 name: streamld
 

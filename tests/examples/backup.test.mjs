@@ -40,6 +40,13 @@ test("events from after the backup can be published again", async (t) => {
   assert.equal(await manual.shell("streamld read orders --key late --format payload"), "4\n5\n");
 });
 
+test("a command reads a backup with --store", async (t) => {
+  const manual = await openManualPage(t, page);
+  await manual.run({ until: "Restore SQLite" });
+
+  assert.equal(await manual.shell("streamld read orders --store copy.db --last 1 --format payload"), "3\n");
+});
+
 test("verify prints a store path with a newline on one line", async (t) => {
   const manual = await openManualPage(t, page);
   await manual.run({ until: "Verify a store or a backup" });

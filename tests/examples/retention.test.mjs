@@ -10,6 +10,10 @@ import { until } from "../support/wait.mjs";
 
 test("the examples print what the page shows, and the rule deletes what the preview predicted", async (t) => {
   const manual = await openManualPage(t, "docs/operations/retention.md");
+  await manual.run({ until: "Preview a rule" });
+  const preview = await manual.shell("streamld retention 'orders.*' --count 100 --dry-run");
+  assert.match(preview, /^Checked 2 streams, and skipped 1 with a more specific rule.\n1000 events would be deleted now/m);
+  assert.match(preview, /deletion of 300 events.*streamld consumers orders.eu billing --delete\nThis was a dry run/s);
   await manual.run({ until: "Trim a stream manually" });
   assert.match(await manual.shell("streamld retention"), /EVENTS DELETED +STREAMS DELETED\n.*^orders.audit +keep-all +store +0 +0$/ms);
   assert.match(await manual.shell("streamld retention orders.audit --remove --dry-run"), /^200 events would be deleted now/m);

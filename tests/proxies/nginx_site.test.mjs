@@ -23,15 +23,15 @@ import { pipeInto, reachesHead } from "../support/upload.mjs";
 import { until, within } from "../support/wait.mjs";
 import { Reader } from "./support/reader.mjs";
 
-test("the manual's site equals docker/nginx.conf, apart from its addresses and files", () => {
+test("the manual's site equals docker/nginx.conf, apart from its addresses, files and comments", () => {
   const source = /^http \{\n([\s\S]*)^\}\n/m.exec(readFileSync(`${docker}/nginx.conf`, "utf8"))[1].replace(/^ {4}/gm, "");
-  const withoutAddresses = (text) => text.replace(/(?<=^server \{\n)[\s\S]*?(?=^ {4}ssl_protocols)/m, "");
+  const directives = (text) => text.replace(/(?<=^server \{\n)[\s\S]*?(?=^ {4}ssl_protocols)/m, "").replace(/^ *# .*\n/gm, "");
   const expected = changed(source, [
     ["8081 max_fails=0;\n    server 127.0.0.1:8082", "8080"],
     ["/access.log", "/streamld.log"],
   ]);
 
-  assert.equal(withoutAddresses(manualBlock("nginx-host")), withoutAddresses(expected));
+  assert.equal(directives(manualBlock("nginx-host")), directives(expected));
 });
 
 /** Starts the site under /live, without TLS. */
