@@ -1,7 +1,7 @@
 // engines: sqlite
 // builds: release
 //
-// Runs the SDK recipes of docs/guides/llm-streaming.md with the real packages, against a mock model.
+// Runs llm_sdks/, the SDK recipes of docs/guides/llm-streaming.md, with the real packages, against a mock model.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -13,6 +13,7 @@ import { fileURLToPath } from "node:url";
 import { DefaultChatTransport, readUIMessageStream } from "ai";
 import { openManualPage } from "../support/manual_page.mjs";
 import { Inbox, until } from "../support/wait.mjs";
+import { copyExample } from "./support/guide_with_files.mjs";
 
 const named = (data) => `event: ${data.type}\ndata: ${JSON.stringify(data)}\n\n`;
 const choice = (fields) => `data: ${JSON.stringify({ choices: [{ index: 0, delta: {}, ...fields }] })}\n\n`;
@@ -56,14 +57,12 @@ async function collect(iterable) {
 test("the SDK recipes of the guide to LLM responses", { timeout: 180_000 }, async (t) => {
   const model = await startModel(t);
   const options = JSON.stringify({ baseURL: model.url, apiKey: "mock" });
-  const guide = await openManualPage(t, "docs/guides/llm-streaming.md", {
-    replace: {
-      "streamld serve": "streamld serve --abandon-timeout 1s",
-      'import OpenAI from "openai";': `import Sdk from "openai"; const OpenAI = Sdk.bind(null, ${options});`,
-      'import { openai } from "@ai-sdk/openai";': `import { createOpenAI } from "@ai-sdk/openai"; const openai = createOpenAI(${options});`,
-    },
-  });
+  const guide = await openManualPage(t, "docs/guides/llm-streaming.md", { replace: { "streamld serve": "streamld serve --abandon-timeout 1s" } });
   await guide.run();
+  await copyExample(guide, "llm_sdks", guide.dir, {
+    'import OpenAI from "openai";': `import Sdk from "openai"; const OpenAI = Sdk.bind(null, ${options});`,
+    'import { openai } from "@ai-sdk/openai";': `import { createOpenAI } from "@ai-sdk/openai"; const openai = createOpenAI(${options});`,
+  });
   await symlink(fileURLToPath(new URL("../node_modules", import.meta.url)), join(guide.dir, "node_modules"));
   const source = (file) => readFile(join(guide.dir, file), "utf8");
   for (const file of ["relay.mjs", "chat.mjs"]) assert.ok((await source(file)).includes(model.url), `${file} uses the mock model`);

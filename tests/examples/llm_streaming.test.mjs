@@ -31,7 +31,7 @@ async function ask(page, prompt) {
 describe("the guide to LLM responses", () => {
   const open = sharedBrowser();
 
-  it("has excerpts of the example's source", () => assertExcerpts(path, "web/examples"));
+  it("has excerpts of the example's source", () => assertExcerpts(path, "."));
 
   it("resumes a response, and reports failed, expired and unknown ones", async (t) => {
     const guide = await openManualPage(t, path);

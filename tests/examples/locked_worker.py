@@ -1,5 +1,8 @@
 """Runs worker.py from docs/guides/workers.md while this process holds a Postgres advisory lock.
 
+Postgres releases the lock as soon as the session ends, but a worker does not notice until it next uses the connection.
+This program therefore checks its connection every second, and waits before it starts.
+
 LOCK_DATABASE_URL=postgres://shop@127.0.0.1/shop python3 locked_worker.py STREAM CONSUMER
 """
 

@@ -7,9 +7,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
-import { openManualPage } from "../support/manual_page.mjs";
 import { namedBlock } from "../support/named_block.mjs";
 import { shows } from "../support/web_page.mjs";
+import { openGuideWithFiles } from "./support/guide_with_files.mjs";
 
 const path = "docs/guides/notifications.md";
 
@@ -18,7 +18,7 @@ describe("the guide to notifications", () => {
   const showsInbox = (page, ...texts) => shows(page, "[role=status], li", ...texts);
 
   it("keeps the unread state of a user's devices equal until the user is revoked", async (t) => {
-    const guide = await openManualPage(t, path);
+    const guide = await openGuideWithFiles(t, path, "notifications");
     await guide.run({ until: "Withdraw a notification" });
     await guide.listening(3000);
     const printUrl = namedBlock(path, "page-url").replace("http://127.0.0.1:3000", guide.url(3000));

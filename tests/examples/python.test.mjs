@@ -10,10 +10,11 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
-import { openManualPage } from "../support/manual_page.mjs";
+import { assertExcerpts } from "../support/named_block.mjs";
 import { python } from "../support/tools.mjs";
 import { until } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
+import { openGuideWithFiles } from "./support/guide_with_files.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 // The environments use Debian's pip, setuptools, httpx and web frameworks, so the test needs no network.
@@ -63,6 +64,8 @@ async function readNotesConcurrently(guide) {
 describe("the Python guide", () => {
   const open = sharedBrowser();
 
+  it("has excerpts of the example's source", () => assertExcerpts("docs/guides/python.md", "tests/examples"));
+
   it("makes its web applications give up before gunicorn's timeout", async () => {
     const clients = (await readFile(join(root, "docs/guides/python.md"), "utf8")).match(/^client = [\s\S]*?\)$/gm);
     for (const client of clients) {
@@ -72,7 +75,7 @@ describe("the Python guide", () => {
   });
 
   it("installs the package, gives 2,000 Django requests their own events, and relays a response through two crashes and a reload", async (t) => {
-    const guide = await openManualPage(t, "docs/guides/python.md", { replace });
+    const guide = await openGuideWithFiles(t, "docs/guides/python.md", "notes.py", { replace });
     // A new repository includes uncommitted changes, and is quick to clone.
     await guide.shell(`(
       mkdir -p repository/web; cd repository; cp -r '${root}/web/python' web; cp '${root}/.gitignore' .

@@ -11,9 +11,9 @@ import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../support/browser.mjs";
-import { openManualPage } from "../support/manual_page.mjs";
-import { namedBlock } from "../support/named_block.mjs";
+import { assertExcerpts, namedBlock } from "../support/named_block.mjs";
 import { shows } from "../support/web_page.mjs";
+import { openGuideWithFiles } from "./support/guide_with_files.mjs";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -33,14 +33,16 @@ async function send(page, text) {
 describe("the guide to React", () => {
   const open = sharedBrowser();
 
+  it("has excerpts of the example's source", () => assertExcerpts("docs/guides/react.md", "tests/examples/react"));
+
   it("shows messages and each state, through Vite's proxy and with CORS", async (t) => {
     const replace = {
       "npx vite": "NO_COLOR=1 npx --offline vite",
       // Otherwise Vite 6 discovers this module late, and reloads the page at an unpredictable moment.
       "export default {": 'export default { optimizeDeps: { include: ["react/jsx-dev-runtime"] },',
     };
-    const guide = await openManualPage(t, "docs/guides/react.md", { replace });
-    await guide.run({ until: "Install React and Vite" });
+    const guide = await openGuideWithFiles(t, "docs/guides/react.md", "react", { replace });
+    await guide.run({ until: "Run the example" });
     const install = namedBlock("docs/reference/client.md", "install").replace("http://127.0.0.1:8080", guide.url());
     await guide.shell(install.replace("npm install", "npm install --offline --no-audit"));
     await installPackages(guide.dir);

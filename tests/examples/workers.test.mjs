@@ -8,10 +8,11 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openManualPage } from "../support/manual_page.mjs";
+import { assertExcerpts } from "../support/named_block.mjs";
 import { freshDatabase } from "../support/postgres.mjs";
 import { python } from "../support/tools.mjs";
 import { until } from "../support/wait.mjs";
+import { openGuideWithFiles } from "./support/guide_with_files.mjs";
 import { usePythonClient } from "./support/python_client.mjs";
 
 const offset = async (page, stream) => (await (await fetch(`${page.url()}/streams/${stream}/consumers/receipts`)).json()).offset;
@@ -24,8 +25,10 @@ async function stopAt(page, sequence) {
   await page.stop("worker");
 }
 
+test("the guide's excerpt is in worker.py", () => assertExcerpts("docs/guides/workers.md", "tests/examples"));
+
 test("the workers guide", async (t) => {
-  const page = await openManualPage(t, "docs/guides/workers.md", { replace: { "python3 ": `${python} ` } });
+  const page = await openGuideWithFiles(t, "docs/guides/workers.md", "worker.py", { replace: { "python3 ": `${python} ` } });
   await usePythonClient(page);
 
   const receipts = `${python} worker.py orders receipts`;
@@ -105,7 +108,7 @@ test("one worker serves all tenants, with a guard and a visible lag", async (t) 
     "```text output=worker": "```text",
     "streamld consumers orders": ":",
   };
-  const page = await openManualPage(t, "docs/guides/workers.md", { replace });
+  const page = await openGuideWithFiles(t, "docs/guides/workers.md", "worker.py", { replace });
   await usePythonClient(page);
   const consumer = async () => JSON.parse(await page.shell("streamld consumers all-invoices --json"));
 
@@ -122,7 +125,7 @@ test("one worker serves all tenants, with a guard and a visible lag", async (t) 
 test("standby workers", async (t) => {
   const database = await freshDatabase();
   const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} ` };
-  const page = await openManualPage(t, "docs/guides/workers.md", { replace });
+  const page = await openGuideWithFiles(t, "docs/guides/workers.md", "worker.py", { replace });
   t.after(() => database.drop());
   await usePythonClient(page);
   const lockedWorker = await readFile(new URL("locked_worker.py", import.meta.url), "utf8");

@@ -10,11 +10,12 @@ import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, it } from "node:test";
+import { openGuideWithFiles } from "../examples/support/guide_with_files.mjs";
 import { deadline, launchBrowser, sharedBrowser } from "../support/browser.mjs";
 import { makeCertificate } from "../support/certificate.mjs";
-import { openManualPage } from "../support/manual_page.mjs";
 import { configuration } from "../support/manual_site.mjs";
 import { parseMetrics, sum } from "../support/metrics.mjs";
+import { assertExcerpts } from "../support/named_block.mjs";
 import { changed, manualBlock, runPastedBlock, startServer } from "../support/proxies.mjs";
 import { python } from "../support/tools.mjs";
 import { until } from "../support/wait.mjs";
@@ -26,7 +27,7 @@ const currentGuide = { path: "docs/guides/htmx.md", scripts: ["htmx.org/dist/htm
 const htmx2Guide = { path: "tests/proxies/support/htmx_2.md", scripts: ["htmx-2/dist/htmx.min.js", "htmx-ext-sse/sse.js"] };
 
 async function runGuide(t, replace, { path, scripts } = currentGuide) {
-  const guide = await openManualPage(t, path, { replace });
+  const guide = await openGuideWithFiles(t, path, "htmx", { replace });
   for (const script of scripts) {
     await cp(new URL(`../node_modules/${script}`, import.meta.url), join(guide.dir, "static", basename(script)));
   }
@@ -57,6 +58,8 @@ async function hold(page, url) {
 
 describe("the htmx guide", { concurrency: true }, () => {
   const open = sharedBrowser();
+
+  it("has excerpts of the example's source", () => assertExcerpts("docs/guides/htmx.md", "tests/examples/htmx"));
 
   it("adds, changes and removes rows in every tab", async (t) => {
     const guide = await runGuide(t, { "python3 -m flask": flask });
