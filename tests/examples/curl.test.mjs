@@ -14,6 +14,9 @@ test("the curl recipes print what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/guides/curl.md");
   await copyFile(new URL("job.sh", import.meta.url), `${page.dir}/job.sh`);
   await page.run();
+  assert.equal(await page.shell("streamld read notes --format payload"), '{"note":"Leave it at \\"the door\\"","total":12.5}\n');
+  assert.equal(await page.shell("streamld read build.7 --format payload"), '"compiling"\n"linking"\n');
+  assert.equal(await page.shell("bash job.sh build.8 printf 'compiling\\nlinking\\n'"), "compiling\nlinking\n");
   await copyFile(new URL("worker.sh", import.meta.url), `${page.dir}/worker.sh`);
   await page.start("worker", "bash worker.sh orders audit");
   const stored = "starting after event 0\nevent 1: order 101\nevent 2: order 102\nevent 3: order 103\n";

@@ -22,8 +22,12 @@ async function openPage(t) {
   return page;
 }
 
-test("Python's handler stores the record that the page shows, and also works without the subclass", async (t) => {
+test("Python's handler stores the record's name, level and message, and also works without the subclass", async (t) => {
   const page = await openPage(t);
+
+  await page.shell("python3 shop.py");
+  const record = await (await fetch(`${page.url()}/streams/app/events/1`)).json();
+  assert.deepEqual(record.payload, { name: "shop", level: "ERROR", message: "no tea & no café" });
 
   await page.shell("sed 's/(Handler(/(logging.handlers.HTTPHandler(/' shop.py | python3");
 

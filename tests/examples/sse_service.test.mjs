@@ -6,11 +6,12 @@
 // docs/guides/sse-service.md, with its service behind nginx. The library's reconnection delays take real time.
 
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { program } from "../support/gateway.mjs";
 import { openManualPage } from "../support/manual_page.mjs";
-import { namedBlock } from "../support/named_block.mjs";
+import { assertExcerpts, namedBlock } from "../support/named_block.mjs";
 import { usesPostgres } from "../support/postgres.mjs";
 import { preparedDatabase } from "../support/prepared_database.mjs";
 import { plainNginx, shippedNginx } from "../support/proxies.mjs";
@@ -30,16 +31,18 @@ async function runGuide(t, startProxy = (gateway) => shippedNginx(t, [gateway]))
     ln -s '${modules}' node_modules
     streamld token make --admin --publish '*' --subscribe '*' > admin.token
     STREAMLD_STORE='${database?.url ?? "streamld.db"}' STREAMLD_URL=${proxy.base} STREAMLD_DRAIN=1s`);
+  await copyFile(new URL("sse_service.mjs", import.meta.url), `${guide.dir}/sse_service.mjs`);
   await guide.run();
 
   const prints = (pattern) => until(() => pattern.exec(guide.output("service")), `the service prints ${pattern}`);
   const query = (sql) => guide.shell(`sqlite3 -cmd '.timeout 5000' totals.db "${sql}"`);
   return {
     guide,
+    proxy,
     prints,
     startGateway: () => guide.start("gateway", "streamld serve --tokens tokens"),
     startService: (token = "$(cut -d ' ' -f 1 service.token)") =>
-      guide.start("service", `set +e; STREAMLD_TOKEN=${token} node service.mjs; echo "exit status $?"`),
+      guide.start("service", `set +e; STREAMLD_TOKEN=${token} node sse_service.mjs; echo "exit status $?"`),
     exitStatus: async () => Number((await prints(/exit status (\d+)/))[1]),
     /** Event N adds 1 to customer N, so the totals show how often each event was handled. */
     publish: (first, last) =>
@@ -54,6 +57,16 @@ async function runGuide(t, startProxy = (gateway) => shippedNginx(t, [gateway]))
 }
 
 describe("the guide to a service that consumes SSE", { concurrency: 3 }, () => {
+  test("the guide has excerpts of the service's source", () => assertExcerpts(path, "tests/examples"));
+
+  test("the service works with the guide's settings for a proxy, and its token suffices for the doctor", async (t) => {
+    const { guide, proxy, prints, publish } = await runGuide(t);
+    await guide.start("gateway", `streamld serve --tokens tokens --public-url ${proxy.base} --trusted-proxy 127.0.0.1`);
+    await publish(3, 3);
+    await prints(/handled event 3\n/);
+    await guide.shell(`streamld doctor ${proxy.base} --token-file service.token`);
+  });
+
   test("the service handles each event once, although it and the gateway are killed and restarted", async (t) => {
     const { guide, prints, publish, startGateway, startService, assertHandledOnce } = await runGuide(t);
     await publish(3, 300);

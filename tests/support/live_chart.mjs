@@ -6,10 +6,11 @@ export const samples = 86_400;
 
 export async function openChartGuide(t, replace = {}) {
   const guide = await openManualPage(t, "docs/guides/live-chart.md", { replace });
-  await guide.run({ until: "Publish the chart" });
-  await guide.shell(`curl -f '${guide.url()}/streams/load/events?after=0&wait=60' | grep '"load":[0-9]'`);
+  await guide.run({ until: "Receive events in your own code" });
+  await guide.shell(`curl -f --oauth2-bearer "$VIEWER" '${guide.url()}/streams/load/events?after=0&wait=60' | grep '"load":[0-9]'`);
   await guide.stop("sampler");
-  await guide.shell(`seq ${samples} | awk '{ printf "{\\"load\\":%.2f}\\n", 4 * rand() }' | streamld publish load --ndjson`);
+  const lines = `seq ${samples} | awk '{ printf "{\\"load\\":%.2f}\\n", 4 * rand() }'`;
+  await guide.shell(`${lines} | streamld publish load --ndjson --token-file sampler.token`);
   await guide.listening(3000);
   return guide;
 }
