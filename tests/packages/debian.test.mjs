@@ -161,7 +161,8 @@ describe("the Debian package", () => {
       links.filter((link) => !existsSync(join(manual, link))),
       [],
     );
-    assert.ok(links.includes("docs/reference/settings.md"));
+    for (const link of ["docs/reference/settings.md", "tests/examples/job.sh"]) assert.ok(links.includes(link), link);
+    assert.ok(existsSync(join(manual, "tests/examples/react/src/Chat.tsx")));
   });
 
   it("keeps the service's runtime directory across a restart", async () => {

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """copy_manual.py DIRECTORY: copies README.md, CHANGELOG.md and docs/ there, for the Debian package.
 
-The monitoring files and the other configuration examples in docker/ that the manual links to are copied too. A link to
-any other file of the repository would be broken in the package, so it is replaced by the file's path.
+The monitoring files, and the examples in docker/ and tests/examples/ that the manual links to, are copied too. A link
+to any other file of the repository would be broken in the package, so it is replaced by the file's path.
 """
 
 import re
@@ -18,7 +18,7 @@ CODE_OR_LINK = re.compile(
 
 
 def files_in(directory: Path) -> set[Path]:
-    return {path for path in directory.rglob("*") if path.is_file()}
+    return {path for path in directory.rglob("*") if path.is_file() and "__pycache__" not in path.parts}
 
 
 def links_of(page: Path) -> set[Path]:
@@ -30,6 +30,9 @@ def shipped_files() -> set[Path]:
     manual = {ROOT / "README.md", ROOT / "CHANGELOG.md", *files_in(ROOT / "docs")}
     linked = {target for page in manual if page.suffix == ".md" for target in links_of(page)}
     examples = {path for path in linked & files_in(ROOT / "docker") if path.suffix != ".md"}
+    for target in linked:
+        if ROOT / "tests/examples" in target.parents:
+            examples |= files_in(target) if target.is_dir() else {target}
     return manual | examples | files_in(ROOT / "docker/monitoring")
 
 
