@@ -119,6 +119,7 @@ void append_converted(std::string& out, event_origin origin, const store::event_
     const bool is_tombstone = type == store::tombstone_content_type;
     if (type.empty() || type == cloud_event_type || type == cloud_batch_type)
         type = store::default_content_type;
+    // The epoch keeps the ID unique after a restore.
     const auto id = std::to_string(event.offset) + '.' + std::string(origin.epoch);
     auto time = utc_time(event.created_at);
     time.insert(time.size() - 1, '.' + zero_padded(event.millisecond, 3));

@@ -26,6 +26,7 @@ find_tenant_column(const capture_plan& plan, const capture_list& captures, bool 
         installed != nullptr ? !installed->streams.is_prefix : name == plan.table.plain_name;
     if (open == std::string::npos || is_literal) return {};
 
+    // A template has no suffix, because a retention rule selects streams only by prefix.
     const bool is_template = open > 0 && name[open] == '{' && name.back() == '}' &&
                              name.find_first_of("{}", open + 1) == name.size() - 1 &&
                              template_separators.find(name[open - 1]) != std::string_view::npos;

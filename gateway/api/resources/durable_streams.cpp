@@ -184,6 +184,8 @@ struct stream_properties {
     bool is_closed = false;
 };
 
+/// Forks are not supported, because an event and its offset belong to exactly one stream. Neither
+/// are subscriptions, because the gateway sends no requests to readers.
 void refuse_extensions(const exchange& request) {
     for (const auto* name : {"Stream-Forked-From", "Stream-Fork-Offset", "Stream-Fork-Sub-Offset"})
         if (request.header(name))

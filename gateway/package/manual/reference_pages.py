@@ -22,12 +22,14 @@ environment variable (`STREAMLD_MAX_PAYLOAD=2MB`), or as a line in the config fi
 [sizes and durations](../operations/configuration.md#sizes-and-durations), and how to
 [reload the settings](../operations/configuration.md#reload-the-settings).
 
-A setting without a default is not set. A change requires a restart, unless the setting is marked as reloadable."""
+A setting without a default is not set. A change requires a restart, unless the setting is marked as reloadable. If an
+option takes no value, use the value `on` in the config file or the environment."""
+FLAG_NOTE = " In the config file or the environment, use the value `on`."
 
 COMMANDS_INTRODUCTION = """\
 This page lists every command of the `streamld` program with its options. `streamld COMMAND --help` prints the same
-text. For an introduction, see the [command-line guide](../guides/command-line.md). All options that accept a size or
-a duration use [the same units](../operations/configuration.md#sizes-and-durations).
+text with examples. For an introduction, see the [command-line guide](../guides/command-line.md). All options that
+accept a size or a duration use [the same units](../operations/configuration.md#sizes-and-durations).
 
 Unless a command says otherwise, its exit status is 0 on success, 2 if it rejects its arguments or settings, and 1
 after any other failure. The gateway checks some values, such as that of `--since`, so an invalid one gives 1."""
@@ -131,7 +133,7 @@ def setting_section(row: Row) -> Iterator[str]:
     elif not value:
         facts.append("Default: `off`")
     facts += [trait.capitalize() for trait in ("repeatable", "reloadable") if f"[{trait}]" in row.term]
-    yield from (f"### `--{name}`", paragraph(". ".join(facts) + "."), paragraph(row.text))
+    yield from (f"### `--{name}`", paragraph(". ".join(facts) + "."), paragraph(row.text.removesuffix(FLAG_NOTE)))
 
 
 def setting_links(group: Block) -> str:
@@ -151,31 +153,26 @@ def settings_page(program: str) -> Iterator[str]:
 def block_markdown(block: Block) -> Iterator[str]:
     if block.kind == "prose":
         yield paragraph(re.sub(r"^exit (status.*?)\.?$", r"Exit \1.", " ".join(block.lines)))
-    elif block.kind == "code":
-        if block.title not in ("", "usage"):
-            yield f"{capitalized(block.title)}:"
-        yield "\n".join(["```text" if block.title == "usage" else "```sh", *block.lines, "```"])
-    else:
-        if block.title.lower() not in ("", "options", "arguments", "commands"):
-            yield f"{capitalized(block.title)}:"
-        heading = "Option" if all(row.term.startswith("--") for row in block.rows) else "Argument"
-        yield table((heading, "Description"), [(f"`{row.term}`", inline(row.text)) for row in block.rows])
+    elif block.title.lower() != "examples":
+        yield "\n".join(["```text", *block.lines, "```"])
 
 
-def command_section(command: Command, shared: Block, inherited: list[Row]) -> Iterator[str]:
+def options_table(rows: list[Row]) -> str:
+    heading = "Option" if all(row.term.startswith("--") for row in rows) else "Argument"
+    return table((heading, "Description"), [(f"`{row.term}`", inline(row.text)) for row in rows])
+
+
+def command_section(command: Command, inherited: list[Row]) -> Iterator[str]:
     yield f"{'###' if ' ' in command.name else '##'} streamld {command.name}"
     for block in command.blocks:
-        if block == shared:
-            yield "This command also accepts the [connection options](#connection-options)."
-        elif command.name == "serve" and block.kind == "rows":
-            if block.rows[0].term.startswith("--config "):
-                yield "[Settings](settings.md) lists all options of this command."
-        elif block.kind != "rows":
+        if block.kind != "rows":
             yield from block_markdown(block)
-        elif rows := [row for row in block.rows if row not in inherited]:
-            if base := INHERITS_OPTIONS.get(command.name):
-                yield f"The options are those of {command_link(base)}, with these additions or differences:"
-            yield from block_markdown(Block("rows", block.title, rows=rows))
+    if command.name == "serve":
+        yield "[Settings](settings.md) lists all options of this command."
+    elif rows := [row for block in command.blocks for row in block.rows if row not in inherited]:
+        if base := INHERITS_OPTIONS.get(command.name):
+            yield f"The options are those of {command_link(base)}, with these additions or differences:"
+        yield options_table(rows)
 
 
 def command_link(name: str) -> str:
@@ -192,11 +189,15 @@ def commands_page(program: str) -> Iterator[str]:
     subcommands = rows["token"]
     yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION, STORE_INTRODUCTION)
     yield table(("Command", "Purpose"), [(command_link(command.name), inline(command.summary)) for command in commands])
+    clients = [command.name for command in commands if shared in command.blocks]
+    names = ", ".join(f"`{name}`" for name in clients[:-1])
+    yield "## Connection options"
+    yield paragraph(f"These options select the gateway or store for {names} and `{clients[-1]}`.")
+    yield options_table(shared.rows)
     for command in commands:
         base = rows[INHERITS_OPTIONS[command.name]] if command.name in INHERITS_OPTIONS else []
-        yield from command_section(command, shared, [store_argument, *subcommands, *base])
-    yield from ("## Connection options", "These options select the gateway or store that a command works with.")
-    yield from block_markdown(Block("rows", rows=shared.rows))
+        connection = shared.rows if command.name in clients else []
+        yield from command_section(command, [store_argument, *subcommands, *base, *connection])
 
 
 def label_item(label: str, values: list[str]) -> str:

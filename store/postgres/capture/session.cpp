@@ -9,6 +9,7 @@ namespace streamld::store::postgres {
 
 namespace {
 
+// The wait is short, because writers queue behind a request for their table's lock.
 constexpr std::chrono::milliseconds blocking_lock_timeout{100};
 constexpr std::chrono::milliseconds blocking_lock_pause{400}; // Writers run freely meanwhile.
 constexpr std::chrono::seconds capture_lock_patience{30};
