@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the documents: links and mentioned pages exist, the index lists every page, lines fit, and there are no dates.
 
-CONTRIBUTING.md has the rules.
+It also limits the length of the manual. CONTRIBUTING.md has the rules.
 """
 
 import re
@@ -14,6 +14,7 @@ from markdown_text import anchors, without_code
 from sources import ROOT, finish, source_files
 
 COLUMNS = 120
+WORDS_MAX = 92_500  # For all of docs/, including the generated pages, as `wc -w` counts them.
 INDEX = "docs/README.md"
 INSTALLED = "usr/share/doc/streamld/"
 # The target of an inline link or image, of an HTML element, or of a link definition.
@@ -75,6 +76,12 @@ def errors_in(root: Path, files: list[str]) -> Iterator[str]:
             yield f"{INDEX}: no link to {name}"
 
 
+def length_errors(root: Path, files: list[str], words_max: int) -> Iterator[str]:
+    words = sum(len((root / name).read_text().split()) for name in files if re.fullmatch(r"docs/.*\.md", name))
+    if words > words_max:
+        yield f"docs/: {words} words, but the limit is {words_max}; remove a repetition or a mechanism"
+
+
 def self_check() -> None:
     page, unlisted = (f"docs/{name}.md" for name in ("page", "unlisted"))
     files = {
@@ -96,6 +103,7 @@ def self_check() -> None:
         for name, text in files.items():
             (Path(directory) / name).write_text(text)
         found = [error.split(": ")[0] for error in errors_in(Path(directory), list(files))]
+        assert [len(list(length_errors(Path(directory), list(files), limit))) for limit in (8, 9)] == [1, 0]
     expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), INDEX,
                 "help.cpp", "split.cpp", "heading.cpp", "bare.ts", "package.md", "indented.md"]
     assert found == expected, f"the planted errors were not found: {found}"
@@ -104,4 +112,4 @@ def self_check() -> None:
 if __name__ == "__main__":
     self_check()
     sources = source_files()
-    finish("check_documents", sources, list(errors_in(ROOT, sources)))
+    finish("check_documents", sources, [*errors_in(ROOT, sources), *length_errors(ROOT, sources, WORDS_MAX)])
