@@ -42,7 +42,7 @@ describe("the board of jobs", () => {
     });
 
     await t.test("of the guide's commands", async () => {
-      await shows(page, "[role=status], summary", "Live", "job.test.1 failed", "job.build.1 passed");
+      await shows(page, "[role=status], summary", "Live", "job.test.1 failed with status 3", "job.build.1 passed");
       await page.getByText("job.build.1").click();
       await shows(page, "pre", "", "compiling\nlinking\n");
     });
@@ -55,7 +55,7 @@ describe("the board of jobs", () => {
       await page.getByText(/^job\.report\.\d+ passed$/).waitFor();
 
       await guide.shell("streamld restore streamld.db backup.db");
-      await shows(page, "[role=status], summary", "Live", "job.test.1 failed", "job.build.1 passed");
+      await shows(page, "[role=status], summary", "Live", "job.test.1 failed with status 3", "job.build.1 passed");
     });
 
     await t.test("while it runs, with markup as text, and with a divided line in one piece", async () => {
