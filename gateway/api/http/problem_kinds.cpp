@@ -63,8 +63,8 @@ constexpr problem_page pages[] = {
      413,
      "Payload too large",
      "An event exceeds --max-payload, a batch has more events than --max-batch, or the body "
-     "exceeds --max-body. Nothing was stored, except the earlier lines of a streaming publish. "
-     "Store a large file elsewhere, and publish its URL.",
+     "exceeds --max-body. Nothing was stored, except what the field `stored` or `results` "
+     "reports. Store a large file elsewhere, and publish its URL.",
      do_not_retry},
     {kind::unknown_path,
      "unknown-path",
@@ -104,15 +104,15 @@ constexpr problem_page pages[] = {
      "idempotency-conflict",
      422,
      "Idempotency conflict",
-     "The idempotency key was already used on this stream for a different publish, so nothing was "
-     "stored. A retry must send exactly the same bytes, and therefore must not generate a new "
+     "The idempotency key was already used on this stream for a different publish, so this one was "
+     "not stored. A retry must send exactly the same bytes, and therefore must not generate a new "
      "timestamp.",
      "with a new idempotency key, if this is a new event"},
     {kind::schema_violation,
      "schema-violation",
      422,
      "Schema violation",
-     "An event does not match the stream's JSON Schema, so nothing was stored. The `errors` field "
+     "An event does not match the stream's JSON Schema, so it was not stored. The `errors` field "
      "has a JSON Pointer to each invalid value.",
      do_not_retry},
     {kind::consumers_behind,
@@ -171,7 +171,7 @@ constexpr problem_page pages[] = {
      "The gateway cannot use its store at the moment. Postgres may be unreachable or read-only, a "
      "mirror or a replica may lag, or an operator may have to repair the store or a JSON Schema. A "
      "publish may have been stored anyway.\n\n"
-     "Nothing was stored if the disk is full, if another transaction has kept the stream locked, "
+     "It was not stored if the disk is full, if another transaction has kept the stream locked, "
      "if more publishes are waiting than --max-waiting-publishes allows, or if the gateway has not "
      "yet fetched the keys that verify the token.",
      "after the time in Retry-After, and a publish only with the same idempotency key"},
