@@ -250,7 +250,8 @@ def error_section(slug: str, status: str, text: str) -> Iterator[str]:
 def errors_page(program: str) -> Iterator[str]:
     """Keeps the written part of the page."""
     yield (ROOT / "docs/reference/errors.md").read_text().split(ERRORS_NOTICE)[0] + ERRORS_NOTICE
-    kinds = re.findall(r'"([a-z-]+)",\s+(\d+),', (ROOT / "gateway/api/http/problem_kinds.cpp").read_text())
+    source = (ROOT / "gateway/api/http/problem_kinds.cpp").read_text()
+    kinds: list[tuple[str, str]] = re.findall(r'"([a-z-]+)",\s+(\d+),', source)
     with temporary_gateway(program) as directory:
         for slug, status in sorted(kinds, key=lambda kind: kind[1]):
             yield from error_section(slug, status, request(directory, "GET", f"/problems/{slug}"))
