@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The commits with sample stores in format 2. The baseline stores nothing that the samples of 59946ef1 lack. */
-export const format2Releases = ["98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1"];
+export const format2Releases = ["98071e8", "eeaf5099", "22965a4e", "cd9e696c", "59946ef1", "d4f49f22"];
 /** Version 0.4.0, whose documented programs must keep working. tests/python/test_compatibility.py also names it. */
 export const baseline = "91b19cb0";
 

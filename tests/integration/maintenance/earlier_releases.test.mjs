@@ -17,7 +17,7 @@ import { forThisVersion, freshDatabase, psqlOk, usesPostgres } from "../../suppo
 import { sqliteOk } from "../../support/process.mjs";
 import { replaySteps } from "../../support/recorded_steps.mjs";
 import { format2Releases, readSample, samplePath } from "../../support/releases.mjs";
-import { afterRound } from "../../support/retention.mjs";
+import { afterRound, trimmedTo } from "../../support/retention.mjs";
 import { asUser, loginArgs, statusOf } from "../../support/revocations.mjs";
 import { command, exportOf, table } from "../../support/transfer.mjs";
 import { until } from "../../support/wait.mjs";
@@ -501,4 +501,61 @@ describe("features of commit 59946ef1", () => {
       await replaySteps(t, first === "backup" ? `${store}.backup` : store, readSample(commit, "staged/sqlite.steps.json"), date);
     });
   }
+});
+
+describe("features of commit d4f49f22", () => {
+  const commit = "d4f49f22";
+  const recordedEpoch = /"stream":"room","epoch":"(\w+)"/.exec(readSample(commit, `${engine}.export`))[1];
+
+  for (const isImported of [false, true]) {
+    test(`its ${isImported ? "export" : "store"} keeps an expiry's payload, a divided line, and the guards of its rules`, async (t) => {
+      const store = isImported ? await importedStore(t, readSample(commit, `${otherEngine}.export`)) : await oldStore(t, commit);
+
+      const gateway = await startGateway(t, { store, args: ["--abandon-timeout", "1s"] });
+
+      await until(async () => (await streamInfo(gateway, "devices")).head === 4, "both expiries");
+      assert.deepEqual(await table(gateway, "devices"), { pump: "offline" });
+      const pieces = (await readAll(gateway, "log")).map(({ payload, contentType }) => payload + (contentType ? "" : "\n"));
+      assert.equal(pieces.join(""), `${"é".repeat(80)}\nend\n`);
+      await trimmedTo(gateway, "ignores", 1);
+      await trimmedTo(gateway, "waits", 3);
+      await gateway.stop();
+    });
+  }
+
+  for (const isMoved of [false, true]) {
+    test(`a copy of its store ${isMoved ? "keeps its epochs after `restore --keep-epochs`" : "gets new epochs"}`, async (t) => {
+      const store = await oldStore(t, commit);
+      if (!usesPostgres) copyFileSync(samplePath(commit, "sqlite.db-seen"), `${store}-seen`);
+      if (isMoved) await command(["restore", "--keep-epochs", store]);
+
+      const gateway = await startGateway(t, { store });
+
+      assert.equal((await streamInfo(gateway, "room")).epoch === recordedEpoch, isMoved);
+      await gateway.stop();
+    });
+  }
+
+  test("a script from before a column was hidden cannot publish that column", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+    const { sql } = captureTools(gateway);
+
+    await assert.rejects(sql(readSample(commit, `scripts/${engine}-issues-wide.sql`)), /other columns/);
+    await sql("UPDATE issue SET title = 'changed' WHERE id = 1");
+
+    await assertRows(gateway, { "issue.north": ["1:changed"], "issue.south": ["3:three"] });
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  testScripts(commit, async ({ gateway, sql, runScript }) => {
+    await runScript("issues");
+    await assertRows(gateway, { "issue.north": ["1:one"], "issue.south": ["3:three"] });
+
+    await runScript("issues-remove");
+    await sql("UPDATE issue SET project = 'south'");
+    await runScript("issues");
+    await assertRows(gateway, { "issue.north": [], "issue.south": ["1:one", "3:three"] });
+    await assertNothingLeaked(gateway);
+  });
 });
