@@ -1,6 +1,5 @@
 // engines: sqlite postgres
 // builds: broad asan
-// load: light
 //
 // A retention rule never deletes the current rows of a captured table, and the rule that a capture saves waits for consumers.
 
@@ -16,7 +15,8 @@ import { until } from "../../support/wait.mjs";
 const columns = "id integer PRIMARY KEY, tenant text, n integer";
 const savedRule = { age: 86400, keepLatest: true };
 
-describe("the rule of a captured table", { concurrency: true }, () => {
+// On a busy machine, more simultaneous commands would time out on SQLite's write lock.
+describe("the rule of a captured table", { concurrency: 3 }, () => {
   const gateway = sharedGateway({ args: ["--retention", "setting.a?count=0"] });
   const { sql, capture, drained, sqlTable, repaired } = captureTools(gateway);
   const latest = async (stream) => (await call(gateway, "GET", at(stream, "/events?from=latest"))).json.events;
