@@ -4,7 +4,6 @@
 #include "store/common/json_text.hpp"
 
 #include <algorithm>
-#include <span>
 
 namespace streamld::retention {
 
@@ -62,56 +61,72 @@ boost::asio::awaitable<slowest_consumers> find_slowest_consumers(
     }
 }
 
-/// The streams of a search, with their heads, which the search lowers.
-using pending_heads = std::map<std::string_view, store::offset_t*>;
+/// Lowers a stream's head to its last event before `place`, which the stream's next entry shows.
+struct head_search {
+    std::string_view stream;
+    journal_place place;
+    store::offset_t* head;
 
-store::journal_request next_entries_of(const pending_heads& streams, std::int64_t after) {
-    store::journal_request request{.after = after, .prefix = std::string(streams.begin()->first)};
-    while (!streams.rbegin()->first.starts_with(request.prefix) || !store::is_utf8(request.prefix))
+    /// The last position that cannot be the next entry.
+    [[nodiscard]] std::int64_t after() const noexcept {
+        return place.is_inside_entry() ? place.entry - 1 : place.entry;
+    }
+
+    void finish(const store::journal_entry& next) const noexcept {
+        store::offset_t last = next.position == place.entry ? place.sequence : next.after;
+        // The stream has been created again since then, so all its events are newer.
+        if (next.kind == store::journal_kind::deletion) last = 0;
+        *head = std::min(*head, last);
+    }
+};
+
+using search_group = std::map<std::string_view, head_search>;
+using search_queue = std::multimap<journal_place, head_search>;
+
+store::journal_request next_entries_of(const search_group& group, std::int64_t scanned) {
+    store::journal_request request{
+        .after = store::offset_max, .prefix = std::string(group.begin()->first)};
+    while (!group.rbegin()->first.starts_with(request.prefix) || !store::is_utf8(request.prefix))
         request.prefix.pop_back();
-    for (const auto& [stream, head] : streams)
+    for (const auto& [stream, search] : group) {
         request.wanted_streams.emplace_back(stream);
-    request.entries_max = searched_entries_per_stream * streams.size();
+        request.after = std::min(request.after, std::max(scanned, search.after()));
+    }
+    request.entries_max = searched_entries_per_stream * group.size();
     return request;
 }
 
-/// Lowers each head to the last event before `place`, which the stream's next entry shows.
-boost::asio::awaitable<void> rewind_to(
-    store::backend& engine, journal_place place, pending_heads streams, store::deadline_t deadline
-) {
-    std::int64_t after = place.is_inside_entry() ? place.entry - 1 : place.entry;
-    // Later entries than those of the first page's snapshot are newer than the heads.
-    for (std::int64_t end = store::offset_max; !streams.empty() && after < end;) {
-        if (std::chrono::steady_clock::now() >= deadline)
-            throw store::error(store::errc::busy, "the search of the journal took too long");
-        const store::journal_request request = next_entries_of(streams, after);
-        const store::journal_page page = co_await engine.read_journal(request, deadline);
-        for (const store::journal_entry& entry : page.entries) {
-            const auto head = streams.extract(entry.stream);
-            if (!head) continue;
-            store::offset_t last = entry.position == place.entry ? place.sequence : entry.after;
-            // The stream has been created again since then, so all its events are newer.
-            if (entry.kind == store::journal_kind::deletion) last = 0;
-            *head.mapped() = std::min(*head.mapped(), last);
+/// Runs the searches in groups, so that many consumers with different positions need few reads. A
+/// group is read from its earliest place, and has places that are close to each other.
+boost::asio::awaitable<void>
+run_searches(store::backend& engine, search_queue waiting, store::deadline_t deadline) {
+    while (!waiting.empty()) {
+        search_group group;
+        while (!waiting.empty() && group.size() < searched_streams_max) {
+            const head_search search = waiting.extract(waiting.begin()).mapped();
+            group.emplace(search.stream, search);
         }
-        end = std::min(end, page.head);
-        after = page.scanned;
-    }
-}
-
-boost::asio::awaitable<void> find_processed(
-    store::backend& engine,
-    journal_place place,
-    std::span<findings* const> streams,
-    store::deadline_t deadline
-) {
-    while (!streams.empty()) {
-        const auto part = streams.first(std::min(streams.size(), searched_streams_max));
-        pending_heads heads;
-        for (findings* found : part)
-            heads.emplace(found->info.stream, &found->pattern_handled_through);
-        co_await rewind_to(engine, place, std::move(heads), deadline);
-        streams = streams.subspan(part.size());
+        // Later entries than those of the first page's snapshot are newer than the heads.
+        for (std::int64_t scanned = 0, end = store::offset_max; !group.empty() && scanned < end;) {
+            if (std::chrono::steady_clock::now() >= deadline)
+                throw store::error(store::errc::busy, "the search of the journal took too long");
+            const store::journal_request request = next_entries_of(group, scanned);
+            const store::journal_page page = co_await engine.read_journal(request, deadline);
+            for (const store::journal_entry& entry : page.entries) {
+                const auto member = group.find(entry.stream);
+                if (member == group.end()) continue;
+                const head_search& search = member->second;
+                if (entry.position > search.after())
+                    search.finish(entry);
+                else if (page.entries.size() < request.entries_max)
+                    continue;
+                else // Its earlier entries could fill many pages, so it moves to a later group.
+                    waiting.emplace(search.place, search);
+                group.erase(member);
+            }
+            end = std::min(end, page.head);
+            scanned = page.scanned;
+        }
     }
 }
 
@@ -155,7 +170,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
         names.push_back(found->info.stream);
     const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
 
-    std::map<journal_place, std::vector<findings*>> searches;
+    search_queue searches;
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -166,10 +181,11 @@ boost::asio::awaitable<void> find_pattern_consumers(
         found.pattern_consumer = consumer->saved;
         found.pattern_handled_through = processed.value_or(found.info.bounds.head);
         if (!processed && place < journal_place{slowest.journal.head})
-            searches[place].push_back(&found);
+            searches.emplace(
+                place, head_search{found.info.stream, place, &found.pattern_handled_through}
+            );
     }
-    for (const auto& [place, group] : searches)
-        co_await find_processed(engine, place, group, deadline);
+    co_await run_searches(engine, std::move(searches), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -186,9 +202,9 @@ boost::asio::awaitable<store::offset_t> head_at_entry(
     store::deadline_t deadline
 ) {
     const journal_place place{entry};
-    pending_heads heads{{stream.stream, &stream.bounds.head}};
+    search_queue search{{place, head_search{stream.stream, place, &stream.bounds.head}}};
     try {
-        co_await rewind_to(engine, place, std::move(heads), deadline);
+        co_await run_searches(engine, std::move(search), deadline);
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::busy) throw;
         co_return 0;

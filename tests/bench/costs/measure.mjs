@@ -6,10 +6,10 @@ import { startGateway } from "../../support/gateway.mjs";
 import { call } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { PostgresServer } from "../../support/postgres.mjs";
+import { openRelay } from "../../support/postgres_relay.mjs";
 import { startWithClock } from "../../support/test_clock.mjs";
 import { until } from "../../support/wait.mjs";
 import { addEvents, operations, writes } from "./operations.mjs";
-import { openRelay } from "./relay.mjs";
 
 const withoutBackgroundWork = ["--poll-interval", "1m", "--apply-retention", "off", "--capture-repair", "off"];
 

@@ -10,6 +10,8 @@ import { ask, durableArgs, make } from "../../support/durable.mjs";
 import { program, runToEnd, sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, publishBatch } from "../../support/http.mjs";
 import { run } from "../../support/process.mjs";
+import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
+import { generator } from "../../support/random.mjs";
 import {
   afterRound,
   bySql,
@@ -164,6 +166,20 @@ describe("the guard of a rule", { concurrency: true }, () => {
     await leaves("many", Object.fromEntries(names.map((_, n) => [n, 6])));
     await call(gateway, "DELETE", "/consumers/worker?match=many.*");
     for (const stream of names) await trimmedTo(gateway, stream, 0);
+  });
+
+  test("follows a consumer for each stream, at positions that other streams' events separate", async () => {
+    const random = generator();
+    const [names, rounds] = [streamNames("own", 70), 12];
+    for (let round = 0; round < rounds; round += 1) await publishMany(gateway, eventsFor(names.map((name) => `${name}.inbox`)));
+    const remaining = {};
+    for (const [n, name] of names.entries()) {
+      const processed = random.between(1, rounds);
+      await consumePattern(gateway, `${name}.*`, "phone", processed);
+      remaining[`${n}.inbox`] = rounds - processed;
+    }
+
+    await leaves("own", remaining);
   });
 
   test("of a manual trim or deletion also covers the consumer of a pattern", async () => {

@@ -10,6 +10,7 @@ import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { fill } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { openRelay } from "../../support/postgres_relay.mjs";
 import { asGateway } from "../../support/postgres_schema.mjs";
 import { consumePattern, saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
 import { listedProblem } from "../../support/status.mjs";
@@ -61,6 +62,25 @@ describe("retention on Postgres", { concurrency: true }, () => {
 
     for (const gateway of [leader, idle]) await listedProblem(gateway, "retention-held", /'worker' of the pattern 's\.\*'/);
     await trimmedTo(leader, "s.a", 2);
+  });
+
+  test("the consumers of many patterns do not cost a round trip each", async (t) => {
+    const users = 200;
+    const server = await PostgresServer.create(t, { fsync: false });
+    const writer = await startGateway(t, { store: server.url(), args: ["--apply-retention", "off"] });
+    const db = await openSession(t, server.url());
+    for (let user = 0; user < users; user += 1) {
+      await fill(writer, `user.${user}.inbox`, 1);
+      await consumePattern(writer, `user.${user}.*`, "phone", 1);
+    }
+    await setRule(writer, "user.*", { count: 0 });
+    await writer.stop();
+    const relay = await openRelay(t, server.url());
+
+    await startGateway(t, { store: relay.url, args: ["--poll-interval", "1m"] });
+
+    await trimmedInAll(db, users);
+    assert.ok(relay.counts.trips < users, `${relay.counts.trips} round trips`);
   });
 
   test("locked streams and a failing trigger do not hold back the rest of a batch", async (t) => {

@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import net from "node:net";
-import { withParts } from "../../support/postgres.mjs";
+import { withParts } from "./postgres.mjs";
 
 /** Returns a function that takes a client's bytes, and says whether a query or the execution of a statement ends in them. */
 function statementDetector() {
