@@ -62,12 +62,14 @@ shared_searches::next(continued_search search, slice_reader read) {
     BOOST_SCOPE_EXIT_ALL(this, entry) {
         waiting_.erase(entry);
     };
-    auto reading = flights_.join_running(id, read_in_turn(id, search.slices, std::move(read)));
+    auto reading =
+        flights_.join_running(id, read_in_turn(id, from, search.slices, std::move(read)));
     co_return co_await std::move(reading);
 }
 
-boost::asio::awaitable<search_slice>
-shared_searches::read_in_turn(slice_id id, std::size_t slices, slice_reader read) {
+boost::asio::awaitable<search_slice> shared_searches::read_in_turn(
+    slice_id id, search_cursor from, std::size_t slices, slice_reader read
+) {
     wakeup granted(hub_.shard_turn());
     scan_scheduler::ticket turn(turns_);
     turn.request(static_cast<double>(slices), granted);
@@ -77,7 +79,6 @@ shared_searches::read_in_turn(slice_id id, std::size_t slices, slice_reader read
     const auto has_left = [](const auto& waiter) { return waiter.second->has_client_left(); };
     if (std::all_of(waiters.first, waiters.second, has_left))
         throw store::error(store::errc::busy, "the clients of the search have left");
-    search_cursor from{std::get<2>(id), std::get<3>(id)};
     // A slice can end anywhere, so a retry must stop where a remembered slice begins.
     const auto known = progress_.find({std::get<0>(id), std::get<1>(id)});
     if (known != progress_.end())

@@ -1,8 +1,8 @@
 #pragma once
 // Runs the slices of backward searches for the last matching events (api/read/last_search.hpp).
 // Equal searches share their slices, and skip those that one of them has finished. A subscriber
-// that arrives late or retries therefore joins the search where it stands. Long searches run one
-// slice at a time, the shortest first, so they leave the store to other reads. One per shard.
+// that arrives late or retries therefore joins the search where it stands. Long searches run only a
+// few slices at a time, the shortest first, so they leave the store to other reads. One per shard.
 // Single thread.
 
 #include "buckets/scan_scheduler.hpp"
@@ -69,7 +69,7 @@ private:
     };
 
     boost::asio::awaitable<search_slice>
-    read_in_turn(slice_id id, std::size_t slices, slice_reader read);
+    read_in_turn(slice_id id, search_cursor from, std::size_t slices, slice_reader read);
     boost::asio::awaitable<search_slice>
     read_slice(search_key key, search_cursor from, slice_reader read);
     void remember(const search_key& key, search_cursor from, search_slice slice);
@@ -77,7 +77,7 @@ private:
     hub& hub_;
     single_flight<slice_id, search_slice> flights_;
     std::multimap<slice_id, const continued_search*> waiting_;
-    scan_scheduler turns_{1};
+    scan_scheduler turns_;
     std::map<std::pair<search_key, std::string>, progress> progress_; // By key and epoch.
     std::size_t progress_bytes_ = 0;                                  // An upper estimate.
 };

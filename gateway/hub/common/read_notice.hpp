@@ -20,6 +20,9 @@ struct search_cursor {
     // The search also stops at this time, after at least one step.
     std::chrono::steady_clock::time_point stop_at = std::chrono::steady_clock::time_point::max();
     store::offset_t stop_after = 0; // It examines nothing up to this number.
+    // The journal entries in a pattern's next step. The steps grow, also from one slice to the
+    // next.
+    std::int64_t step_entries = 1;
 
     /// The value of the `search` parameter.
     [[nodiscard]] std::string text() const;

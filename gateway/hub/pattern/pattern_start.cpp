@@ -125,8 +125,8 @@ boost::asio::awaitable<located_start> locate_last(
     std::size_t searched_items = 0;
     // Trimmed and deleted streams leave long empty ranges, which the search crosses in few steps.
     std::int64_t growth_if_empty = 64;
-    for (std::int64_t width = 1;
-         count > 0 && wanted.through > search.stop_after && searched_items < scanned_events_max;) {
+    std::int64_t width = search.step_entries;
+    while (count > 0 && wanted.through > search.stop_after && searched_items < scanned_events_max) {
         width = std::min(width, wanted.through - search.stop_after);
         wanted.from.place.entry = wanted.through - width;
         timer.check();
@@ -150,7 +150,11 @@ boost::asio::awaitable<located_start> locate_last(
         if (std::chrono::steady_clock::now() >= search.stop_at) break;
     }
     if (count > 0 && wanted.through > 0)
-        start.notice.stop_search({static_cast<store::offset_t>(count), wanted.through});
+        start.notice.stop_search(
+            {.count = static_cast<store::offset_t>(count),
+             .through = wanted.through,
+             .step_entries = width}
+        );
     co_return start;
 }
 

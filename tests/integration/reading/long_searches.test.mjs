@@ -122,7 +122,7 @@ describe("a search for `last` through 400,000 events", () => {
       socket.send({ "@type": "Unsubscribe", stream: "s.a", ref: "left" });
       assert.equal((await socket.next())["@type"], "Unsubscribed");
 
-      // Searches take turns, so the first one would finish before this one.
+      // The first search would finish before this one, which begins later and reads the journal too.
       socket.send({ "@type": "SubscriptionRequest", match: "s.*", last: 1, where: "/none=3", ref: "next" });
       assert.equal((await socket.next()).ref, "next");
     }));
