@@ -237,7 +237,7 @@ public:
     capture_list status() override {
         const capture_generation installed = generation();
         if (installed == capture_generation::none) return {};
-        return parse_capture_status(db_.ask(capture_queries_for(installed).status), installed)
+        return parse_capture_status(db_.ask(capture_status_pipeline(installed)).back(), installed)
             .captures;
     }
 

@@ -166,9 +166,8 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     if (generation_ == capture_generation::none) {
         captures_.clear();
     } else if (stamp.empty() || stamp != stamp_ || clock::now() >= status_expires_) {
-        query read_status(capture_queries_for(generation_).status);
-        const result rows = co_await ask(db, std::move(read_status), until);
-        capture_report report = parse_capture_status(rows, generation_);
+        const auto results = co_await db.exchange(capture_status_pipeline(generation_), until);
+        capture_report report = parse_capture_status(results.back(), generation_);
         if (report.captures.size() > captures_.size()) note_unknown_growth();
         captures_ = std::move(report.captures);
         status_expires_ = clock::now() + status_age_max;

@@ -2,6 +2,8 @@
 
 #include "store/postgres/write_transaction.hpp"
 
+#include <ranges>
+
 namespace streamld::store::postgres {
 
 const char* const find_capture_installation = R"(
@@ -61,6 +63,13 @@ capture_queries capture_queries_for(capture_generation generation) noexcept {
     };
 }
 
+std::vector<query> capture_status_pipeline(capture_generation generation) {
+    // Without statistics, the estimated cost is so high that Postgres would compile the query.
+    return pipeline_of(
+        "SELECT set_config('jit', 'off', true)", capture_queries_for(generation).status
+    );
+}
+
 capture_report parse_capture_status(const result& rows, capture_generation generation) {
     capture_report report;
     for (const auto& [row, needs_inspection] : rows.all<capture_status_row, bool>()) {
@@ -77,10 +86,10 @@ void report_captures(blocking_connection& db, store_observer& observer) {
     try {
         std::vector<query> pipeline =
             begin_write(std::chrono::steady_clock::now() + std::chrono::seconds(1));
-        pipeline.emplace_back(capture_queries_for(generation).status);
+        pipeline.append_range(capture_status_pipeline(generation) | std::views::as_rvalue);
         pipeline.emplace_back("COMMIT");
         observer.captures_inspected(
-            parse_capture_status(db.ask(std::move(pipeline)).at(2), generation).captures
+            parse_capture_status(db.ask(std::move(pipeline)).at(3), generation).captures
         );
     } catch (const error&) {
         // A locked table must not prevent the start. The capture's relay tries again.

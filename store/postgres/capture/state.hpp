@@ -36,6 +36,9 @@ struct capture_queries {
 /// The generation must not be `none`.
 [[nodiscard]] capture_queries capture_queries_for(capture_generation generation) noexcept;
 
+/// Returns a pipeline whose last result is the status.
+[[nodiscard]] std::vector<query> capture_status_pipeline(capture_generation generation);
+
 struct capture_report {
     capture_list captures;
     bool needs_inspection = false;

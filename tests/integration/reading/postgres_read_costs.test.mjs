@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../../support/gateway.mjs";
+import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { assertSequences, at, call, publish, readAll } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { PostgresServer, withSql } from "../../support/postgres.mjs";
@@ -127,6 +127,19 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.ok((await costOf(pageReads)).rows < 1200);
   });
 
+  await t.test("readers with a prefix each share a table that fits in one page", async () => {
+    await load(1000, (n) => ({ streamId: "shared", key: `u${n % 30}/${n % 300}` }));
+
+    const tables = await Promise.all(Array.from({ length: 30 }, (_, n) => readAll(gateway, "shared", { query: `from=latest&key-prefix=u${n}/` })));
+
+    for (const [n, rows] of tables.entries())
+      assert.deepEqual(
+        rows.map(({ key }) => key.split("/")[0]),
+        Array(10).fill(`u${n}`),
+      );
+    assert.ok((await costOf(searches)).calls <= 2);
+  });
+
   await t.test("a prefix of most keys uses the checkpoint, and a narrow one does not", async () => {
     await sql("DROP TRIGGER skip_row ON streamld.key_checkpoint");
     await load(20_000, (n) => ({ streamId: "users", key: `u${n}` }));
@@ -146,4 +159,16 @@ test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async 
     assert.ok(rows < 5000, `${rows} rows`);
   });
   await gateway.stop();
+});
+
+test("Postgres does not compile the query for the status of captures", async (t) => {
+  const server = await PostgresServer.create(t, { fsync: false, settings: { shared_preload_libraries: "pg_stat_statements", autovacuum: "off" } });
+  const sql = (text) => withSql(server.url(), (db) => db.run(text));
+  await sql("CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (id int PRIMARY KEY)");
+
+  const { code, stderr } = await runToEnd(["capture", server.url(), "orders", "--columns", "id"]);
+
+  assert.equal(code, 0, stderr);
+  const compiled = "SELECT sum(jit_functions)::int AS functions FROM pg_stat_statements WHERE query ~ 'needs_inspection\\s+FROM'";
+  assert.deepEqual(await sql(compiled), [{ functions: 0 }]);
 });
