@@ -21,8 +21,11 @@ function statementDetector() {
   };
 }
 
-/** A round trip is a statement that follows a response. Preparing a statement is none, because a connection does that only once. */
-export async function openRelay(t, url) {
+/**
+ * A round trip is a statement that follows a response. Preparing a statement is none, because a connection does that only once. Each
+ * response takes `delayMs` longer, as if the database were distant.
+ */
+export async function openRelay(t, url, { delayMs = 0 } = {}) {
   const counts = { trips: 0, bytes: 0, lastAt: 0 };
   const server = net.createServer({ noDelay: true }, (client) => {
     const database = net.connect({ port: new URL(url).port, host: "127.0.0.1", noDelay: true });
@@ -39,7 +42,9 @@ export async function openRelay(t, url) {
       counts.bytes += bytes.length;
     });
     client.on("error", () => database.destroy()).pipe(database);
-    database.on("error", () => client.destroy()).pipe(client);
+    database.on("error", () => client.destroy());
+    if (delayMs === 0) database.pipe(client);
+    else database.on("data", (bytes) => setTimeout(() => client.write(bytes), delayMs)).on("end", () => setTimeout(() => client.end(), delayMs));
   });
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
