@@ -79,9 +79,16 @@ bool contains_field(std::string_view value, bool is_last) {
 
 /// An `&` can only be in a string, so JSON that it has cut has an open string or object.
 bool is_cut_json(std::string_view value) {
-    const auto count = [value](char mark) { return std::ranges::count(value, mark); };
-    return begins_like_json(value) && !store::check_json(value, store::json_depth_max) &&
-           (count('"') % 2 == 1 || count('{') > count('}'));
+    const auto is_open = [](std::string_view text, char opening, char closing) {
+        return std::ranges::count(text, opening) > std::ranges::count(text, closing);
+    };
+    if (!begins_like_json(value) || store::check_json(value, store::json_depth_max)) return false;
+    // After a tag such as [INFO], a quotation mark does not begin a string of JSON.
+    const std::string_view start = value.substr(0, value.find('"'));
+    if (start.find_first_of("]}") != std::string_view::npos && !is_open(start, '[', ']') &&
+        !is_open(start, '{', '}'))
+        return false;
+    return std::ranges::count(value, '"') % 2 == 1 || is_open(value, '{', '}');
 }
 
 [[noreturn]] void refuse_field(const query_pair& field, const std::string& cause) {

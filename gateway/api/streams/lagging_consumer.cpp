@@ -46,6 +46,11 @@ boost::asio::awaitable<std::optional<pattern_progress>> read_pattern_progress(ex
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
     const read_queue::slot slot = co_await request.take_read_slot();
+    // Most streams have no such consumer, and this query is cheaper than an inspection.
+    const auto candidates = co_await request.engine().pattern_consumers_of(
+        {streams.front().name}, {}, 1, request.deadline()
+    );
+    if (candidates.empty()) co_return std::nullopt;
     const auto states =
         co_await request.engine().inspect(std::move(streams), present_moment(), request.deadline());
     retention::findings found{states.front()};

@@ -138,6 +138,7 @@ describe("a form", () => {
       ["a=&=1&[0].id=2", '{"a":"","":"1","[0].id":"2"}'],
       ["Comment=", '{"Comment":""}'],
       ["step=[1/3&n=1", '{"step":"[1/3","n":"1"}'],
+      ['msg=[INFO] 5" disk&n=1', '{"msg":"[INFO] 5\\" disk","n":"1"}'],
       ["payload=hello", '{"payload":"hello"}'],
       ["one=YWJjZGU=&two=Basic YQ==&url=https://example.org/?id=7", '{"one":"YWJjZGU=","two":"Basic YQ==","url":"https://example.org/?id=7"}'],
       ['tag=[disk] full&data={"q":"a=1"}&n=1', '{"tag":"[disk] full","data":"{\\"q\\":\\"a=1\\"}","n":"1"}'],
@@ -165,7 +166,7 @@ describe("a form", () => {
   test("is refused with the cause if it has two readings", async () => {
     const causes = {
       "another field": ["a=0.42disk=71", "a=1 b=2", "id=7&a=1;b=2", 'a="x"b="y"', "a=12note=", "a=https://example.org/?b=1&c=2"],
-      "an & cuts off": ['a={"text":"?id=7&tab=log"}', 'a=["R&D"]', "a={text:x&y=1}"],
+      "an & cuts off": ['a={"text":"?id=7&tab=log"}', 'a=["R&D"]', 'a=[[1],"x&y=1"]', "a={text:x&y=1}"],
     };
     for (const [cause, bodies] of Object.entries(causes))
       for (const body of bodies)
