@@ -234,6 +234,17 @@ void fit_caches(const given_values& given, config& to) {
     hub.row_bytes_max = std::min(hub.row_bytes_max, hub.tail_bytes_max);
 }
 
+/// The memory budget counts a page only after it was read. Until then, a read can hold the largest
+/// event and a copy of it, so the reads in progress get another quarter of a memory limit.
+void fit_reads(config& to) {
+    constexpr std::uint64_t reads_min = 8;
+    const auto limit = memory_limit({});
+    if (!limit) return;
+    const std::uint64_t read_bytes = 2 * std::uint64_t{to.api.payload_bytes_max};
+    to.hub.reads_max =
+        std::clamp<std::uint64_t>(*limit / 4 / to.shards / read_bytes, reads_min, to.hub.reads_max);
+}
+
 config_result interpret(const source_result& given) {
     config_result result;
     result.value = default_config();
@@ -251,6 +262,7 @@ config_result interpret(const source_result& given) {
     take_inherited_sockets(result);
     apply_read_only(given.values, result.value);
     fit_caches(given.values, result.value);
+    fit_reads(result.value);
     auto& mirrored = result.value.hub.mirrored.patterns;
     if (!result.value.mirror.upstream.empty() && mirrored.empty()) mirrored.emplace_back("*");
     result.value.api.is_loopback =

@@ -2,7 +2,7 @@
 // builds: release
 // load: light
 //
-// What subscribers cost when they stop reading.
+// What subscribers cost when they stop reading, or when a crowd of them reads large events.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -14,6 +14,7 @@ import { openRequest, overHttp } from "../../support/protocol.mjs";
 import { listedProblem } from "../../support/status.mjs";
 import { advanceUntil, startWithClock } from "../../support/test_clock.mjs";
 import { needsMount } from "../../support/tools.mjs";
+import { firstItem } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 import { WsClient } from "../../support/websocket.mjs";
 
@@ -92,4 +93,17 @@ describe("subscribers that stop reading", { skip: needsMount() }, () => {
     await live.frames("live", 2);
     assert.doesNotMatch(gateway.stderr, /--max-connections/);
   });
+});
+
+test("a crowd that reads a large row each stays within a small limit", { skip: needsMount() }, async (t) => {
+  const [small, count, text] = [128 * mebibyte, 200, "x".repeat(900_000)];
+  const gateway = await startWithLimit(t, small);
+  for (let n = 0; n < count; n += 1) await publish(gateway, "table", { text }, { query: `?key=${n}/row` });
+
+  const rows = await Promise.all(
+    times(count, (n) => firstItem(gateway, "SSE", { stream: "table", from: "latest", keyPrefix: `${n}/`, signals: false })),
+  );
+
+  for (const [n, { event }] of rows.entries()) assert.deepEqual([event.key, event.payload.text.length], [`${n}/row`, text.length]);
+  await assertPeak(t, gateway, small);
 });
