@@ -4,6 +4,8 @@
 #include "store/common/json_text.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <ranges>
 
 namespace streamld::retention {
 
@@ -61,73 +63,80 @@ boost::asio::awaitable<slowest_consumers> find_slowest_consumers(
     }
 }
 
-/// Lowers a stream's head to its last event before `place`, which the stream's next entry shows.
-struct head_search {
-    std::string_view stream;
-    journal_place place;
-    store::offset_t* head;
+/// Lowers the heads of some streams to their last events before one place. A stream's next entry
+/// shows that event.
+class head_search {
+public:
+    explicit head_search(journal_place place) noexcept
+        : place_(std::move(place)),
+          after_(place_.is_inside_entry() ? place_.entry - 1 : place_.entry) {}
 
-    /// The last position that cannot be the next entry.
-    [[nodiscard]] std::int64_t after() const noexcept {
-        return place.is_inside_entry() ? place.entry - 1 : place.entry;
+    void add(std::string_view stream, store::offset_t& head) { pending_.emplace(stream, &head); }
+
+    [[nodiscard]] bool is_done() const noexcept { return pending_.empty() || after_ >= end_; }
+
+    [[nodiscard]] store::journal_request next_request() const {
+        store::journal_request request{
+            .after = after_, .prefix = std::string(pending_.begin()->first)};
+        while (!pending_.rbegin()->first.starts_with(request.prefix) ||
+               !store::is_utf8(request.prefix))
+            request.prefix.pop_back();
+        for (const auto& [stream, head] : pending_)
+            request.wanted_streams.emplace_back(stream);
+        request.entries_max = searched_entries_per_stream * pending_.size();
+        return request;
     }
 
-    void finish(const store::journal_entry& next) const noexcept {
-        store::offset_t last = next.position == place.entry ? place.sequence : next.after;
-        // The stream has been created again since then, so all its events are newer.
-        if (next.kind == store::journal_kind::deletion) last = 0;
-        *head = std::min(*head, last);
-    }
-};
-
-using search_group = std::map<std::string_view, head_search>;
-using search_queue = std::multimap<journal_place, head_search>;
-
-store::journal_request next_entries_of(const search_group& group, std::int64_t scanned) {
-    store::journal_request request{
-        .after = store::offset_max, .prefix = std::string(group.begin()->first)};
-    while (!group.rbegin()->first.starts_with(request.prefix) || !store::is_utf8(request.prefix))
-        request.prefix.pop_back();
-    for (const auto& [stream, search] : group) {
-        request.wanted_streams.emplace_back(stream);
-        request.after = std::min(request.after, std::max(scanned, search.after()));
-    }
-    request.entries_max = searched_entries_per_stream * group.size();
-    return request;
-}
-
-/// Runs the searches in groups, so that many consumers with different positions need few reads. A
-/// group is read from its earliest place, and has places that are close to each other.
-boost::asio::awaitable<void>
-run_searches(store::backend& engine, search_queue waiting, store::deadline_t deadline) {
-    while (!waiting.empty()) {
-        search_group group;
-        while (!waiting.empty() && group.size() < searched_streams_max) {
-            const head_search search = waiting.extract(waiting.begin()).mapped();
-            group.emplace(search.stream, search);
+    void take(const store::journal_page& page) {
+        for (const store::journal_entry& entry : page.entries) {
+            const auto head = pending_.extract(entry.stream);
+            if (!head) continue;
+            store::offset_t last = entry.position == place_.entry ? place_.sequence : entry.after;
+            // The stream has been created again since then, so all its events are newer.
+            if (entry.kind == store::journal_kind::deletion) last = 0;
+            *head.mapped() = std::min(*head.mapped(), last);
         }
         // Later entries than those of the first page's snapshot are newer than the heads.
-        for (std::int64_t scanned = 0, end = store::offset_max; !group.empty() && scanned < end;) {
-            if (std::chrono::steady_clock::now() >= deadline)
-                throw store::error(store::errc::busy, "the search of the journal took too long");
-            const store::journal_request request = next_entries_of(group, scanned);
-            const store::journal_page page = co_await engine.read_journal(request, deadline);
-            for (const store::journal_entry& entry : page.entries) {
-                const auto member = group.find(entry.stream);
-                if (member == group.end()) continue;
-                const head_search& search = member->second;
-                if (entry.position > search.after())
-                    search.finish(entry);
-                else if (page.entries.size() < request.entries_max)
-                    continue;
-                else // Its earlier entries could fill many pages, so it moves to a later group.
-                    waiting.emplace(search.place, search);
-                group.erase(member);
-            }
-            end = std::min(end, page.head);
-            scanned = page.scanned;
-        }
+        end_ = std::min(end_, page.head);
+        after_ = page.scanned;
     }
+
+private:
+    journal_place place_;
+    std::map<std::string_view, store::offset_t*> pending_;
+    std::int64_t after_;
+    std::int64_t end_ = store::offset_max;
+};
+
+/// The searches advance together, so the number of round trips does not grow with their number.
+boost::asio::awaitable<void> run_searches(
+    store::backend& engine, std::vector<head_search> searches, store::deadline_t deadline
+) {
+    while (!searches.empty()) {
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw store::error(store::errc::busy, "the search of the journal took too long");
+        std::vector<store::journal_request> requests;
+        requests.reserve(searches.size());
+        for (const head_search& search : searches)
+            requests.push_back(search.next_request());
+        const auto pages = co_await engine.read_journal_pages(std::move(requests), deadline);
+        for (std::size_t i = 0; i < searches.size(); ++i)
+            searches[i].take(pages[i]);
+        std::erase_if(searches, std::mem_fn(&head_search::is_done));
+    }
+}
+
+using streams_by_place = std::map<journal_place, std::vector<findings*>>;
+
+std::vector<head_search> plan_searches(const streams_by_place& streams) {
+    std::vector<head_search> searches;
+    for (const auto& [place, group] : streams)
+        for (const auto part : group | std::views::chunk(searched_streams_max)) {
+            head_search& search = searches.emplace_back(place);
+            for (findings* found : part)
+                search.add(found->info.stream, found->pattern_handled_through);
+        }
+    return searches;
 }
 
 } // namespace
@@ -170,7 +179,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
         names.push_back(found->info.stream);
     const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
 
-    search_queue searches;
+    streams_by_place searched;
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -181,11 +190,9 @@ boost::asio::awaitable<void> find_pattern_consumers(
         found.pattern_consumer = consumer->saved;
         found.pattern_handled_through = processed.value_or(found.info.bounds.head);
         if (!processed && place < journal_place{slowest.journal.head})
-            searches.emplace(
-                place, head_search{found.info.stream, place, &found.pattern_handled_through}
-            );
+            searched[place].push_back(&found);
     }
-    co_await run_searches(engine, std::move(searches), deadline);
+    co_await run_searches(engine, plan_searches(searched), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -201,10 +208,10 @@ boost::asio::awaitable<store::offset_t> head_at_entry(
     std::int64_t entry,
     store::deadline_t deadline
 ) {
-    const journal_place place{entry};
-    search_queue search{{place, head_search{stream.stream, place, &stream.bounds.head}}};
+    std::vector<head_search> one;
+    one.emplace_back(journal_place{entry}).add(stream.stream, stream.bounds.head);
     try {
-        co_await run_searches(engine, std::move(search), deadline);
+        co_await run_searches(engine, std::move(one), deadline);
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::busy) throw;
         co_return 0;

@@ -3,6 +3,7 @@
 // calling conventions. Times are milliseconds since 1970.
 
 #include "store/backend/consumer_store.hpp"
+#include "store/backend/journal.hpp"
 
 namespace streamld::store {
 
@@ -145,6 +146,11 @@ public:
         std::size_t limit,
         deadline_t deadline
     ) = 0;
+
+    /// As log_reader::read_journal() for each request, with few round trips. Only for short pages,
+    /// without unplaced entries or events. The pages can be of different snapshots.
+    virtual boost::asio::awaitable<std::vector<journal_page>>
+    read_journal_pages(std::vector<journal_request> requests, deadline_t deadline) = 0;
 
     /// Changes distinct streams in one transaction. A change whose condition fails is omitted.
     /// Waiting for the locks of more than one stream can cause a deadlock.

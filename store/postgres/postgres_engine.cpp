@@ -90,6 +90,14 @@ public:
         return core_->loop.run<journal_page>(std::move(work));
     }
 
+    awaitable<std::vector<journal_page>>
+    read_journal_pages(std::vector<journal_request> requests, deadline_t deadline) override {
+        auto work = [this, requests = std::move(requests), deadline] {
+            return core_->journal.read_pages(lane_, requests, deadline);
+        };
+        return core_->loop.run<std::vector<journal_page>>(std::move(work));
+    }
+
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
         return lane_.run_read<&postgres::find_publish>(deadline, std::move(stream), std::move(key));

@@ -166,6 +166,15 @@ public:
         return run_read<&sqlite::read_journal>(deadline, std::move(request));
     }
 
+    awaitable<std::vector<journal_page>>
+    read_journal_pages(std::vector<journal_request> requests, deadline_t deadline) override {
+        std::vector<journal_page> pages;
+        pages.reserve(requests.size());
+        for (journal_request& request : requests)
+            pages.push_back(co_await read_journal(std::move(request), deadline));
+        co_return pages;
+    }
+
     awaitable<std::optional<schema_rules>>
     schemas(schema_request request, deadline_t deadline) override {
         if (request.scope) return run_read<&read_schema_of>(deadline, *request.scope);

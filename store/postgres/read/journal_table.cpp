@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cstring>
 #include <exception>
+#include <ranges>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -103,18 +104,22 @@ bool is_long(const journal_request& request) noexcept {
     return request.entries_max >= scanned_rows_min;
 }
 
-awaitable<journal_page>
-read_placed(connection& db, query select, bool may_scan, deadline_t deadline) {
-    auto reading = may_scan ? ask_with_index_plans(db, std::move(select), deadline)
-                            : ask(db, std::move(select), deadline);
-    const result rows = co_await std::move(reading);
+journal_page journal_page_in(const result& rows) {
     std::vector<page_row> all = rows.all<page_row>();
     if (all.empty()) throw unexpected_reply();
     journal_page page = all.back().entry.to_empty_page();
     page.scanned = all.back().entry.position;
     all.pop_back();
     page.entries = entries_in(all);
-    co_return page;
+    return page;
+}
+
+awaitable<journal_page>
+read_placed(connection& db, query select, bool may_scan, deadline_t deadline) {
+    auto reading = may_scan ? ask_with_index_plans(db, std::move(select), deadline)
+                            : ask(db, std::move(select), deadline);
+    const result rows = co_await std::move(reading);
+    co_return journal_page_in(rows);
 }
 
 /// Reads the queue first, so that an entry that moves to the journal meanwhile is not missed.
@@ -164,8 +169,7 @@ awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline
     co_return placed < placed_rows_max ? placing::done : placing::unfinished;
 }
 
-awaitable<journal_page>
-journal_reader::read(caller_lane& lane, journal_request request, deadline_t deadline) {
+awaitable<void> journal_reader::place_committed(caller_lane& lane, deadline_t deadline) {
     if (standby_ != nullptr) standby_->require_advancing_journal();
     // A step that is under way may have begun before the commit that the caller knows of.
     const std::uint64_t needed = steps_begun_ + 1;
@@ -178,6 +182,11 @@ journal_reader::read(caller_lane& lane, journal_request request, deadline_t dead
             co_await take_step(lane, deadline);
         }
     }
+}
+
+awaitable<journal_page>
+journal_reader::read(caller_lane& lane, journal_request request, deadline_t deadline) {
+    co_await place_committed(lane, deadline);
     auto work = [&](connection& db) {
         query select = page_query(request);
         return standby_ != nullptr ? read_with_unplaced(db, request, std::move(select), deadline)
@@ -187,6 +196,24 @@ journal_reader::read(caller_lane& lane, journal_request request, deadline_t dead
         co_await lane.run_on<journal_page>(lane.reads(), work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);
     co_return page;
+}
+
+awaitable<std::vector<journal_page>> journal_reader::read_pages(
+    caller_lane& lane, std::vector<journal_request> requests, deadline_t deadline
+) {
+    if (requests.empty()) co_return std::vector<journal_page>();
+    co_await place_committed(lane, deadline);
+    auto work = [&](connection& db) {
+        return db.exchange(
+            requests | std::views::transform(page_query) | std::ranges::to<std::vector>(), deadline
+        );
+    };
+    const auto results = co_await lane.run_on<std::vector<result>>(
+        lane.reads(), work, deadline, caller_lane::read_tries
+    );
+    auto pages = results | std::views::transform(journal_page_in) | std::ranges::to<std::vector>();
+    restores_.observe_journal(pages.back().head);
+    co_return pages;
 }
 
 awaitable<journal_page>

@@ -30,11 +30,16 @@ public:
     boost::asio::awaitable<journal_page>
     read(caller_lane& lane, journal_request request, deadline_t deadline);
 
+    /// As read() for each request, in one pipeline.
+    boost::asio::awaitable<std::vector<journal_page>>
+    read_pages(caller_lane& lane, std::vector<journal_request> requests, deadline_t deadline);
+
     /// As read(), in one call if the reader is near the journal's end.
     boost::asio::awaitable<journal_page>
     follow(caller_lane& lane, journal_request request, deadline_t deadline);
 
 private:
+    boost::asio::awaitable<void> place_committed(caller_lane& lane, deadline_t deadline);
     boost::asio::awaitable<void> take_step(caller_lane& lane, deadline_t deadline);
 
     restore_detector& restores_;

@@ -12,6 +12,7 @@ import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
 import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
 import { openRelay } from "../../support/postgres_relay.mjs";
 import { asGateway } from "../../support/postgres_schema.mjs";
+import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
 import { consumePattern, saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
 import { listedProblem } from "../../support/status.mjs";
 import { needsCommand } from "../../support/tools.mjs";
@@ -65,21 +66,21 @@ describe("retention on Postgres", { concurrency: true }, () => {
   });
 
   test("the consumers of many patterns do not cost a round trip each", async (t) => {
-    const users = 200;
+    const [users, rounds] = [200, 100];
     const server = await PostgresServer.create(t, { fsync: false });
     const writer = await startGateway(t, { store: server.url(), args: ["--apply-retention", "off"] });
     const db = await openSession(t, server.url());
-    for (let user = 0; user < users; user += 1) {
-      await fill(writer, `user.${user}.inbox`, 1);
-      await consumePattern(writer, `user.${user}.*`, "phone", 1);
-    }
+    const names = streamNames("user", users);
+    for (let round = 0; round < rounds; round += 1) await publishMany(writer, eventsFor(names.map((name) => `${name}.inbox`)));
+    // Many events of all streams lie between the positions of the consumers.
+    for (const [n, name] of names.entries()) await consumePattern(writer, `${name}.*`, "phone", 1 + (n % rounds));
     await setRule(writer, "user.*", { count: 0 });
     await writer.stop();
     const relay = await openRelay(t, server.url());
 
     await startGateway(t, { store: relay.url, args: ["--poll-interval", "1m"] });
 
-    await trimmedInAll(db, users);
+    await trimmedInAll(db, (users * (rounds + 1)) / 2);
     assert.ok(relay.counts.trips < users, `${relay.counts.trips} round trips`);
   });
 
