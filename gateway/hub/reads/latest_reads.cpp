@@ -42,7 +42,7 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
     const bool is_shared = wanted.keys.empty() && !is_conflated;
     if (is_shared && !wanted.prefix.empty() && request.after == 0 &&
         !recall(request, false, wanted.prefix)) {
-        const page_ptr table = co_await learn_table_size(request);
+        const table_ptr table = co_await learn_table_size(request);
         if (table) co_return std::move(*table);
         const auto size = fits_one_page_.find(request.stream);
         if (size != fits_one_page_.end() && size->second) wanted.prefix.clear();
@@ -66,7 +66,7 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
 }
 
 /// Updates `fits_one_page_`. Returns the whole table if this call had to read it.
-boost::asio::awaitable<latest_reads::page_ptr>
+boost::asio::awaitable<latest_reads::table_ptr>
 latest_reads::learn_table_size(const store::read_request& request) {
     const auto now = std::chrono::steady_clock::now();
     if (now >= table_sizes_expire_at_ || fits_one_page_.size() > kept_indexes_max) {
@@ -76,12 +76,12 @@ latest_reads::learn_table_size(const store::read_request& request) {
     if (fits_one_page_.contains(request.stream)) co_return nullptr;
     const bool is_own = !size_probes_.is_running(request.stream);
     auto probe = size_probes_.join_running(request.stream, probe_table(request));
-    const page_ptr table = co_await std::move(probe);
+    const table_ptr table = co_await std::move(probe);
     co_return is_own ? table : nullptr;
 }
 
-boost::asio::awaitable<latest_reads::page_ptr> latest_reads::probe_table(store::read_request request
-) {
+boost::asio::awaitable<latest_reads::table_ptr>
+latest_reads::probe_table(store::read_request request) {
     request.table_keys_max = limits_.page_events_max;
     store::event_page page = co_await queue_.read(request, read_lane::history);
     const bool fits = page.scanned >= std::min(request.through, page.bounds.head);

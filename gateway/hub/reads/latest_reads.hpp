@@ -72,10 +72,10 @@ public:
     index_of(store::read_request request, key_selection wanted, std::size_t recent_events_max);
 
 private:
-    using page_ptr = std::shared_ptr<store::event_page>;
+    using table_ptr = std::shared_ptr<store::event_page>;
 
-    boost::asio::awaitable<page_ptr> learn_table_size(const store::read_request& request);
-    boost::asio::awaitable<page_ptr> probe_table(store::read_request request);
+    boost::asio::awaitable<table_ptr> learn_table_size(const store::read_request& request);
+    boost::asio::awaitable<table_ptr> probe_table(store::read_request request);
     [[nodiscard]] index_ptr
     recall(const store::read_request& request, bool is_conflated, std::string_view prefix = {});
     boost::asio::awaitable<index_ptr> find(
@@ -105,7 +105,7 @@ private:
     // share that page, which costs less than a search for each prefix.
     std::map<std::string, bool> fits_one_page_;
     std::chrono::steady_clock::time_point table_sizes_expire_at_;
-    single_flight<std::string, page_ptr> size_probes_{queue_.shard_turn(), queue_.jobs()};
+    single_flight<std::string, table_ptr> size_probes_{queue_.shard_turn(), queue_.jobs()};
 };
 
 } // namespace streamld
