@@ -1,9 +1,11 @@
 // engines: sqlite postgres
 // builds: release
 // tools: proxies
+// load: alone
 //
 // Twenty noisy jobs report to a board through nginx while the gateway restarts, crashes and stays away, and connections
-// drop. The script's timers run in real time. STREAMLD_FULL_SIZE=1 uses the default timeouts and an outage of two minutes.
+// drop. The script's timers run in real time, so the test runs alone: on an overloaded machine, a live job can miss its
+// short lease. STREAMLD_FULL_SIZE=1 uses the default timeouts and an outage of two minutes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -8,7 +8,7 @@ foreach(client IN ITEMS sync asyncio)
   streamld_test(
     python.${client}
     COMMAND "${SYSTEM_PYTHON}" -B -m unittest discover -v -s "${CMAKE_CURRENT_LIST_DIR}"
-    TARGETS streamld BUILDS ${suite_of_${client}} release TOOLS python LOAD light TIMEOUT ${contract_timeout}
+    TARGETS streamld BUILDS ${suite_of_${client}} release TOOLS python LOAD light TIMEOUT 900
     ENVIRONMENT "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}" STREAMLD_TEST_CLIENT=${client} "PYTHONPATH=${PROJECT_SOURCE_DIR}/web/python"
   )
 endforeach()

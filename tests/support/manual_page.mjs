@@ -23,7 +23,7 @@ import { dirname, join, resolve } from "node:path";
 import { program } from "./gateway.mjs";
 import { freePort } from "./port.mjs";
 import { run } from "./process.mjs";
-import { until } from "./wait.mjs";
+import { until, workloadSeconds } from "./wait.mjs";
 
 const documentedPorts = [3000, 5173, 8000, 8080, 8081, 8082, 8443];
 const variableValues = [
@@ -87,7 +87,7 @@ class ManualPage {
   /** Runs commands in the reader's shell and returns their output. */
   async shell(commands, { fails = false } = {}) {
     const saveState = `trap 'export -p >"${this.dir}/.shell"' EXIT`;
-    const { code, stdout } = await run("bash", ["-c", this.#script(`${saveState}\n${commands}`)]);
+    const { code, stdout } = await run("bash", ["-c", this.#script(`${saveState}\n${commands}`)], { seconds: workloadSeconds });
     assert.equal(code !== 0, fails, `${commands}\nexited with ${code}:\n${stdout}`);
     return stdout;
   }

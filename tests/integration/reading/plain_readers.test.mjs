@@ -1,7 +1,6 @@
 // engines: sqlite postgres
 // builds: release
 // tools: python
-// load: light
 //
 // A reader without options has exactly the stream's events, or has received a signal or an error. This test crosses every
 // way to read with everything that can happen to a stream. It waits for the real retry intervals of EventSource.
@@ -161,7 +160,8 @@ async function check(read, scenario, { before, history }) {
 
 after(stopPython);
 
-describe("a reader without options has the stream's events, or is told", { concurrency: true }, () => {
+// The relays and most readers share this process. With all scenarios at once, a busy machine lets the commands time out.
+describe("a reader without options has the stream's events, or is told", { concurrency: 4 }, () => {
   for (const scenario of scenarios) {
     test(`${scenario.change}, while the reader is ${scenario.isOffline ? "offline" : "connected"}`, async (t) => {
       const result = await run(t, scenario);
