@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs a test without the caller's proxy, settings of streamld, or start-up files of sqlite3, curl and psql.
-# streamld_test() in register.cmake puts this script before every test's command.
+# Runs a test in its own session, without the caller's proxy, settings of streamld, or start-up files of sqlite3,
+# curl and psql. streamld_test() in register.cmake puts this script before every test's command.
 #
 #   clean_environment.sh PROGRAM [ARGUMENT...]
 
@@ -28,4 +28,9 @@ done
 # sqlite3 has no variable for its start-up file, so bin/ has a wrapper. It also has an empty .curlrc.
 bin=$(dirname "${BASH_SOURCE[0]}")/bin
 export PATH=$bin:$PATH CURL_HOME=$bin PSQLRC=/dev/null
-exec "$@"
+
+# Linux can divide the processors among sessions first (autogroup), and every Postgres backend starts a session. In one
+# shared session, all tests together would get no more time than a single backend.
+env --default-signal=INT,QUIT setsid "$@" <&0 &
+trap 'kill -- -$!' HUP INT TERM
+wait $!

@@ -4,9 +4,12 @@
 // The environment in which ctest runs every test.
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { runOk } from "../../support/run.mjs";
+import { within } from "../../support/wait.mjs";
 
 const script = fileURLToPath(new URL("../../support/clean_environment.sh", import.meta.url));
 
@@ -27,4 +30,20 @@ test("settings of the gateway and its commands are removed, and the tests' own v
   const own = { STREAMLD_CASE: "a b", STREAMLD_SEED: "7", STREAMLD_TEST_HTTP: "2", TMPDIR: "/tmp" };
 
   assert.deepEqual(await cleaned({ ...own, STREAMLD_TOKEN: "a", STREAMLD_CONFIG: "b", STREAMLD_SHARDS: "1", PGSSLMODE: "require" }), own);
+});
+
+test("a test leads its own session, and keeps its exit code", async () => {
+  const child = spawn(script, ["sh", "-c", 'test "$(cut -d " " -f 6 /proc/$$/stat)" = $$ && exit 77']);
+
+  assert.deepEqual(await once(child, "exit"), [77, null]);
+});
+
+test("an interrupt ends the test and its children", async () => {
+  const child = spawn(script, ["sh", "-c", "sleep 100 & echo started; wait"]);
+  await once(child.stdout, "data");
+
+  child.kill("SIGINT");
+
+  // The output closes only when the last process that inherited it has ended.
+  await within(once(child.stdout, "close"), "the end of the output");
 });
