@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, sanitizers, release]
+        part: [lint, sanitizers, release, extended]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
@@ -44,7 +44,10 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
 
-      - run: .ci/run ${{ matrix.part }}
+      - if: matrix.part != 'extended'
+        run: .ci/run ${{ matrix.part }}
+      - if: matrix.part == 'extended'
+        run: ./dev extended
 
       - name: Run clang-tidy on all new files
         if: github.ref_type == 'tag' && matrix.part == 'lint'

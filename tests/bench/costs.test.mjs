@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // load: long
 //
 // Fails if an ordinary operation is refused, or costs clearly more than costs/recorded.json says.

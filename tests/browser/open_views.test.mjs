@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // tools: chromium
 // load: long
 //

@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // tools: chromium
 //
 // The client and the chart check their user after a restore from the back/forward cache.

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad release
+// extended: postgres
 //
 // saveOffset names the epoch in which the client has delivered the event, so a restore cannot make a worker skip events.
 

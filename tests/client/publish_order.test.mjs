@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad release
+// extended: postgres
 //
 // The publishes to a stream are stored in the order of the calls, also if some of them fail temporarily.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // Without a WebSocket, concurrent publishes share requests. Each call keeps its order, its idempotency key and its result.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad release
+// extended: postgres
 //
 // A program without `gap` or `onGap` gets the right events, or an error.
 

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 // load: long
 //
 // docs/operations/application-database.md. Each case has its own server, because roles belong to the whole server.

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 // tools: orms rails
 //
 // The recipes of docs/guides/capture-migrations.md, with Django, Alembic and Active Record on both engines.

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: sqlite postgres
 // tools: proxies
 // load: alone
 //

@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // tools: chromium
 //
 // Runs docs/guides/large-tables.md with 100,000 rows, and uses its page in StrictMode. The test supplies the application's

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 // tools: chromium orms
 // load: light
 //

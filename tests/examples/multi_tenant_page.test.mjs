@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 // tools: chromium example
 //
 // The page of web/tenants-example/ in a user's hands: logouts, the Back button, quick clicks, slow saves and phones.

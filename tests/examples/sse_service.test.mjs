@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // tools: proxies
 // load: light
 //

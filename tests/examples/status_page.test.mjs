@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // tools: chromium proxies
 //
 // web/examples/status.html in Chromium, fed by the script of docs/guides/status-page.md or by a month of checks.

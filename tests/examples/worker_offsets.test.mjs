@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // tools: jq python
 //
 // worker.sh and the Python client's `consume` skip no event after a restore, and fail on an abandoned stream.

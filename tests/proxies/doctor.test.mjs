@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // tools: proxies traefik
 // load: light
 //

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The commands `./dev test`, `./dev races` and `./dev lint`. ./dev sources this file, and provides the set-up and build
+# The commands `./dev test`, `extended`, `races` and `lint`. ./dev sources this file, and provides the set-up and build
 # functions. Labels decide which tests a suite runs, and what it installs and builds for them (register.cmake).
 
 # ---------------------------------------------------------------- the report
@@ -150,7 +150,7 @@ build_and_test() {
 
 # ---------------------------------------------------------------- ./dev test
 
-# Starts a command that gets only the processor time that the following stages leave unused.
+# Starts a command at the lowest priority, so that it uses the processor time that the following stages leave unused.
 start_in_idle_time() {
     {
         local self=$BASHPID
@@ -293,7 +293,7 @@ fingerprint() {
 report_omissions() {
     say "not run"
     [[ $1 == broad ]] || echo "./dev test --broad adds the text lints, and most other end-to-end tests on SQLite."
-    echo "./dev test --all runs everything, including Postgres, a browser, proxies, the manual's examples and the sanitizers."
+    echo "./dev test --all adds Postgres, a browser, proxies, the manual's examples and the sanitizers."
 }
 
 # test_on_sqlite [--broad] [--again]
@@ -340,6 +340,17 @@ command_test() {
     --again | --broad | '') test_on_sqlite "$@" ;;
     *) test_named "$@" ;;
     esac
+}
+
+# ---------------------------------------------------------------- ./dev extended
+
+command_extended() {
+    (($# == 0)) || fail "./dev extended takes no arguments; to run one of its tests, use ./dev test NAME"
+    export STREAMLD_REQUIRE_TOOLS=1
+    build_and_test release -L extended:release
+    build_and_test asan -L extended:asan
+    report_times
+    report_results
 }
 
 # ---------------------------------------------------------------- ./dev races

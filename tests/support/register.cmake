@@ -3,15 +3,17 @@
 #
 #   SUITE          the first part of the test's name
 #   build:NAME     a value of `builds`
+#   extended:NAME  replaces build:asan or build:release if only `./dev extended` runs the test in that build
 #   tool:NAME      a value of `tools`
 #   target:NAME    a CMake target that the test runs
 
 set(valid_engines sqlite postgres)
 set(valid_builds quick broad release asan tsan)
+set(valid_extended sqlite postgres asan)
 set(valid_load idle light normal long alone)
 set(valid_http2 yes)
 
-# ./dev gives ctest 27 slots for every two cores, and a normal test takes four. Six tests therefore work at a time, which
+# ./dev gives ctest 19 slots for every two cores, and a normal test takes four. Four tests therefore work at a time, which
 # keeps two cores busy, and tests that wait fill the remaining slots. Tests with a higher cost start first.
 set(scheduling_idle PROCESSORS 1 COST 300)
 set(scheduling_light PROCESSORS 3 COST 100)
@@ -23,13 +25,13 @@ set(scheduling_alone PROCESSORS 4 RUN_SERIAL TRUE)
 function(streamld_read_declarations source)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${source}")
   # The singular forms are matched so that they cause an error instead of being ignored.
-  file(STRINGS "${source}" lines ENCODING UTF-8 REGEX "^// *(engines?|builds?|tools?|load|http2):[A-Za-z0-9_, -]+$")
+  file(STRINGS "${source}" lines ENCODING UTF-8 REGEX "^// *(engines?|builds?|extended|tools?|load|http2):[A-Za-z0-9_, -]+$")
   foreach(line IN LISTS lines)
     string(REGEX MATCHALL "[A-Za-z0-9_-]+" values "${line}")
     list(POP_FRONT values key)
     # ./dev checks the names of tools, because it installs them.
     if(NOT DEFINED valid_${key} AND NOT key STREQUAL "tools")
-      message(FATAL_ERROR "${source}: `${key}` is not one of engines, builds, tools, load and http2.")
+      message(FATAL_ERROR "${source}: `${key}` is not one of engines, builds, extended, tools, load and http2.")
     endif()
     foreach(value IN LISTS values)
       if(DEFINED valid_${key} AND NOT value IN_LIST valid_${key})
@@ -42,10 +44,11 @@ function(streamld_read_declarations source)
 endfunction()
 
 # streamld_test(<name> COMMAND <word>... TARGETS <target>... BUILDS <build>... TIMEOUT <seconds>
-#               [ENGINES <engine>...] [TOOLS <tool>...] [LOAD <load>] [ENVIRONMENT <NAME=value>...])
+#               [ENGINES <engine>...] [EXTENDED <build>...] [TOOLS <tool>...] [LOAD <load>]
+#               [ENVIRONMENT <NAME=value>...])
 # A script runs the command, so name a target's program as $<TARGET_FILE:target>.
 function(streamld_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "" "LOAD;TIMEOUT" "COMMAND;TARGETS;BUILDS;ENGINES;TOOLS;ENVIRONMENT")
+  cmake_parse_arguments(PARSE_ARGV 1 test "" "LOAD;TIMEOUT" "COMMAND;TARGETS;BUILDS;ENGINES;EXTENDED;TOOLS;ENVIRONMENT")
   if(test_ENGINES STREQUAL "postgres")
     list(PREPEND test_COMMAND "${postgres_server}" with) # This skips the test if there is no server.
     list(REMOVE_ITEM test_BUILDS quick broad)
@@ -57,6 +60,9 @@ function(streamld_test name)
   endif()
   string(REGEX MATCH "^[a-z]+" labels ${name})
   list(TRANSFORM test_BUILDS PREPEND build:)
+  foreach(build IN LISTS test_EXTENDED)
+    list(TRANSFORM test_BUILDS REPLACE "^build:${build}$" "extended:${build}")
+  endforeach()
   list(TRANSFORM test_TOOLS PREPEND tool:)
   list(TRANSFORM test_TARGETS PREPEND target:)
   list(APPEND labels ${test_BUILDS} ${test_TOOLS} ${test_TARGETS})
@@ -112,12 +118,19 @@ function(streamld_node_test path)
         set(engine_builds release)
       endif()
     endif()
+    set(extended_builds "")
+    if(engine IN_LIST extended)
+      set(extended_builds asan release)
+    elseif("asan" IN_LIST extended)
+      set(extended_builds asan)
+    endif()
     string(REPLACE "/" "." name "${name}")
     streamld_test(
       ${name}
       # `./dev test --case` sets STREAMLD_CASE.
       COMMAND sh -c [[exec "$0" --test-reporter=spec ${STREAMLD_CASE:+"--test-name-pattern=$STREAMLD_CASE"} "$1"]] "${NODE}" "${source}"
-      TARGETS streamld test_clock TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} TOOLS npm ${tools} LOAD ${load}
+      TARGETS streamld test_clock TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} EXTENDED ${extended_builds}
+      TOOLS npm ${tools} LOAD ${load}
       ENVIRONMENT STREAMLD_TEST_STORE=${engine} STREAMLD_TEST_HTTP_DEFAULT=${http} "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
       "STREAMLD_TEST_CLOCK=$<TARGET_FILE:test_clock>" ${ARGN}
     )

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: quick asan
+// extended: postgres
 //
 // Who may do what over HTTP: each row of the route table, names that try to get around a pattern, the ways to show a token,
 // lists that hide, browsers, and what is never told.

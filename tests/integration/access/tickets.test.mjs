@@ -1,5 +1,6 @@
 // engines: sqlite
-// builds: broad asan tsan
+// builds: broad asan release tsan
+// extended: asan
 // load: light
 // http2: yes
 //

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 //
 // `streamld capture` keeps a hidden column hidden, whatever has happened to the table. No gateway runs.
 

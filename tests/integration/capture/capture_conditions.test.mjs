@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // `streamld capture --where` publishes only the rows that meet its conditions, until an explicit option widens them.
 

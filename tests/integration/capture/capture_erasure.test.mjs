@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 //
 // The events that `streamld capture --drop-history` or another process has deleted are in no later read or backup.
 

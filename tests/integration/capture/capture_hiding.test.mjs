@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // What becomes of the earlier events if a capture hides a column or gets a condition.
 

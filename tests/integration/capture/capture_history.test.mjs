@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // What the earlier events of a capture reveal: the rows of other tenants, and columns that are hidden now.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 // load: light
 //
 // What a gateway repairs after a migration, and what it leaves stale. The cases run together, because each one waits

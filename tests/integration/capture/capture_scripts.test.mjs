@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // A refused script from `streamld capture --print` changes nothing, even if its client continues after an error.
 

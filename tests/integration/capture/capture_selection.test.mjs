@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // A capture publishes only the columns and rows that somebody has chosen, and an earlier script does not undo a later choice.
 

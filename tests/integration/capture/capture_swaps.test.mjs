@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // A rebuild that swaps a published and a hidden column needs an operator, but ordinary writes after a rebuild do not.
 

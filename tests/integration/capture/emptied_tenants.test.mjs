@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: asan
+// builds: asan release
+// extended: postgres asan
 //
 // A tenant's stream is compacted ten seconds after it had no rows, so that the next owner of the ID cannot read them.
 // The delay depends on the times of events, which the test clock cannot advance, so all cases wait concurrently.

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 //
 // The relay skips the deleted entries that a snapshot retains, but never a queued change. Most tests call the gateway's
 // functions themselves, to control the order of commits and to count buffers.

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release
+// extended: postgres
 //
 // `streamld capture` on Postgres: concurrent writers and gateways, types, partitions, dumps and roles.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 // load: light
 //
 // A property test: whatever happens to a captured table, each tenant's reader gets that tenant's rows and no others.

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad release
+// extended: postgres
 //
 // `tail` and `read` print the right events, or fail. At a gap, `tail` prints the command that continues.
 

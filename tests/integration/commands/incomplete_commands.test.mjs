@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad release
+// extended: postgres
 //
 // The commands say why their output is incomplete, once for each reason, and are silent if it is complete.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 // load: light
 //
 // The stores, exports, printed scripts and documented SQL of earlier commits keep working. See tests/fixtures/README.md.

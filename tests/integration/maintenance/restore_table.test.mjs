@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // load: long
 //
 // Whether a reader gets a gap after each way to restore a store, and after each event that is not a restore. Readers have the

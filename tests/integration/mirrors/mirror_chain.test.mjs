@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // A mirror of a mirror under load, each process killed at random. The pauses shape the load, and wait for nothing.
 // STREAMLD_MIRROR_SECONDS=300 is the long form.

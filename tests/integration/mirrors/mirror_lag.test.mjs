@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // What a mirror tells load balancers and readers while it has not caught up.
 

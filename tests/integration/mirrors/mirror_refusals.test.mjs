@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // An upstream that contradicts what a mirror holds.
 

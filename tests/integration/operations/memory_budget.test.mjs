@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // load: long
 //
 // A gateway in a container of 256 MiB. STREAMLD_CROWD multiplies the number of clients.
@@ -79,24 +80,33 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     const lock = await lockStream(t, gateway, "import");
 
     let acknowledged = 1;
-    const count = (events) => (status) => {
-      assert.ok([0, 201, 429, 503].includes(status), `${status}`);
-      if (status === 201) acknowledged += events;
-    };
+    let uncertain = 0;
+    const count =
+      (events) =>
+      ({ status, text: detail = "" }) => {
+        assert.ok([0, 201, 429, 503].includes(status), `${status}`);
+        if (status === 201) acknowledged += events;
+        // A publish that was aborted, or whose store did not respond in time, may have been stored.
+        else if (status !== 429 && !detail.includes("nothing was stored")) uncertain += events;
+      };
     const options = { headers: ndjson, fresh: true, seconds: workloadSeconds };
-    const post = async (version, body) => (await call(overHttp(version, gateway), "POST", at("import", "/events"), { ...options, body })).status;
+    const post = (version, body) => call(overHttp(version, gateway), "POST", at("import", "/events"), { ...options, body });
     const smallEvents = "1\n".repeat(10_000);
     const message = JSON.stringify({ "@type": "Publish", stream: "import", ref: "r", payload: "x".repeat(1e6) });
     const sendMessages = async () => {
       const client = await WsClient.open(gateway);
       t.after(() => client.terminate());
       for (let sent = 0; sent < 2; sent += 1) client.send(message);
-      for (let answered = 0; answered < 2; answered += 1) count(1)((await client.next(workloadSeconds))["@type"] === "Error" ? 503 : 201);
+      for (let answered = 0; answered < 2; answered += 1) {
+        const { "@type": kind, type, detail } = await client.next(workloadSeconds);
+        const refusal = type === "too-many-requests" ? 429 : 503;
+        count(1)({ status: kind === "Error" ? refusal : 201, text: detail });
+      }
     };
     const writers = [
       ...times(8 * crowd, () => post(1, largestBatch).then(count(16))),
       ...times(8 * crowd, () => post(2, largestBatch).then(count(16))),
-      ...times(8 * crowd, () => publishChunked(gateway, "import", largestBatch).then(count(16))),
+      ...times(8 * crowd, () => publishChunked(gateway, "import", largestBatch).then((status) => count(16)({ status }))),
       ...times(10 * crowd, () => post(1, smallEvents).then(count(10_000))),
       ...times(20 * crowd, sendMessages),
     ];
@@ -113,9 +123,10 @@ describe("under a memory limit", { skip: needsMount() }, () => {
     await lock.run("ROLLBACK;");
     await within(Promise.all(writers), "all writers", workloadSeconds);
 
-    assert.equal((await streamInfo(gateway, "import")).head, acknowledged);
-    await until(() => received.length >= acknowledged, "all events", workloadSeconds);
-    assertDense(received, 1, acknowledged);
+    const { head } = await streamInfo(gateway, "import");
+    assert.ok(head >= acknowledged && head <= acknowledged + uncertain, `${head} stored, ${acknowledged} acknowledged, ${uncertain} uncertain`);
+    await until(() => received.length >= head, "all events", workloadSeconds);
+    assertDense(received.slice(0, head), 1, head);
     await assertPeak(t, gateway);
     for (const socket of readers) socket.destroy();
     await becomesIdle(gateway);

@@ -1,9 +1,10 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // load: long
 //
-// The memory that the budget does not count is a constant for each connection, whatever the size of the events. CI runs a sample of the
-// combinations, and `./dev crowds` runs all. docs/operations/scaling.md states the constants.
+// The memory that the budget does not count is a constant for each connection, whatever the size of the events. By default, this runs a
+// sample of the combinations, and `./dev crowds` runs all. docs/operations/scaling.md states the constants.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

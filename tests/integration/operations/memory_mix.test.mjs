@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release tsan
+// extended: postgres
 // load: long
 //
 // A seeded mix of fast, slow and stalled clients checks both directions of the memory budget. Pauses make a client slow.

@@ -1,5 +1,6 @@
 // engines: sqlite
 // builds: release
+// extended: sqlite
 // load: light
 //
 // What subscribers cost when they stop reading, or when a crowd of them reads large events.

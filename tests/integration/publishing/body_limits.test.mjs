@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: broad asan
+// extended: postgres
 //
 // How large a body may be, in each way that HTTP and WebSocket can send one.
 

@@ -1,8 +1,10 @@
 // engines: sqlite postgres
 // builds: release
-// load: long
+// extended: sqlite postgres
+// load: alone
 //
-// A batch of the default maximum size, such as the full buffer of a log shipper.
+// A batch of the default maximum size, such as the full buffer of a log shipper. The store has ten seconds for a write,
+// which is too little while other tests use the processors.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: asan tsan
+// builds: asan release tsan
+// extended: postgres asan
 //
 // What reads of buckets share. The tests count the events that the gateway scans. buckets_model.test.mjs checks the results.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 //
 // Compares buckets with a plain computation, for seeded events and queries. STREAMLD_SEED chooses another seed.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release asan
+// extended: postgres asan
 //
 // A filtered `last` whose matches are older than one slice of the search.
 

@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: asan
+// builds: asan release
+// extended: postgres asan
 //
 // The history of a fleet. A connection that has read about 2.5 MB without a stall gets long slices of the journal.
 // Pages never do, so they are the reference. The tests share one fleet; the last ones remove events.

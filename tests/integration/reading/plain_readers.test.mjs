@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // tools: python
 //
 // A reader without options has exactly the stream's events, or has received a signal or an error. This test crosses every

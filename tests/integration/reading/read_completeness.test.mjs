@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: release
+// extended: postgres
 // tools: python
 //
 // A read is complete, or it says that it is not (docs/reference/events.md#incomplete-reads). This property test compares

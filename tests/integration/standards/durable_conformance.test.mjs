@@ -1,5 +1,6 @@
 // engines: sqlite postgres
 // builds: asan
+// extended: postgres
 //
 // The conformance suite of Durable Streams, which runs in Vitest.
 // STREAMLD_CONFORMANCE=all adds the cases that a busy machine or chance can fail.

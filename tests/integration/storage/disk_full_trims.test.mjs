@@ -1,5 +1,6 @@
 // engines: sqlite
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 // load: light
 //
 // However a SQLite store's disk has filled up, a trim succeeds, and publishing resumes in the space that it frees.

@@ -1,5 +1,6 @@
 // engines: postgres
 // builds: release asan
+// extended: asan
 // load: light
 //
 // What goes wrong between a gateway and its server: each is told with 503, in time, and over once its cause is over.

@@ -1,5 +1,6 @@
 // engines: sqlite
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 //
 // A SQLite file that also belongs to an application, with its own connections, functions, collations and triggers.
 

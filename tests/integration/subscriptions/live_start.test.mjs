@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: asan
 //
 // Whoever hears that it is connected misses nothing that is published from then on, on every transport.
 

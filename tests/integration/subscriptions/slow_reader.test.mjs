@@ -1,5 +1,6 @@
 // engines: sqlite postgres
-// builds: broad asan
+// builds: broad asan release
+// extended: postgres asan
 // tools: iproute
 //
 // Readers that stop reading: they cost a bounded amount of memory, disturb no one, and hold every event in the end.
