@@ -25,9 +25,9 @@ async function setUpAfter(t, preparation) {
 
 describe("./dev", { skip: needsMount() }, () => {
   for (const [limit, expected] of [
-    ["max", "16 216"],
-    [4e9, "2 27"],
-    [1e9, "1 27"],
+    ["max", "16 152"],
+    [4e9, "2 19"],
+    [1e9, "1 19"],
   ])
     it(`chooses ${expected.replace(" ", " compilers and ")} test slots for 16 cores, 64 GB and the limit ${limit}`, async () => {
       const script = `mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup; echo ${limit} >memory.max
