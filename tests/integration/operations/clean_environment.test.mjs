@@ -35,12 +35,12 @@ test("settings of the gateway and its commands are removed, and the tests' own v
 test("a test leads its own session, and keeps its exit code", async () => {
   const child = spawn(script, ["sh", "-c", 'test "$(cut -d " " -f 6 /proc/$$/stat)" = $$ && exit 77']);
 
-  assert.deepEqual(await once(child, "exit"), [77, null]);
+  assert.deepEqual(await within(once(child, "exit"), "the exit"), [77, null]);
 });
 
 test("an interrupt ends the test and its children", async () => {
   const child = spawn(script, ["sh", "-c", "sleep 100 & echo started; wait"]);
-  await once(child.stdout, "data");
+  await within(once(child.stdout, "data"), "the start");
 
   child.kill("SIGINT");
 
