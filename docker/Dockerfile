@@ -29,7 +29,7 @@ RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/d
 
 # ---------------------------------------------------------------- test
 
-# Runs the tests that need neither a browser nor a database server. ./dev test --all adds those.
+# Runs the tests that need neither a browser nor a database server. ./dev test --all also runs tests that do.
 FROM source AS test
 COPY . .
 RUN ./dev test '^(unit|contract)[.]' -- --exclude-regex postgres
