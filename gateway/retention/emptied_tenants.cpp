@@ -143,17 +143,17 @@ emptied_tenants::guard_readers(std::vector<findings*> streams, std::int64_t now)
     names.reserve(streams.size());
     for (const findings* found : streams)
         names.push_back(found->info.stream);
-    const auto slowest = co_await find_slowest_(std::move(names));
+    auto slowest = co_await find_slowest_(std::move(names));
+    offsets_by_place searched;
+    for (std::size_t i = 0; i < streams.size(); ++i)
+        if (slowest[i].entry != store::offset_max)
+            searched[{slowest[i].entry}].push_back({streams[i]->info.stream, &slowest[i].offset});
     // A slow search must not delay the other streams of the batch for long.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    co_await lower_to_past_heads(engine_, std::move(searched), deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
-        auto allowed = std::min(found.emptied_through, slowest[i].offset);
-        if (slowest[i].entry != store::offset_max) {
-            const auto head =
-                co_await head_at_entry(engine_, found.info, slowest[i].entry, deadline);
-            allowed = std::min(allowed, head);
-        }
+        const auto allowed = std::min(found.emptied_through, slowest[i].offset);
         tenant& known = tenants_.at(found.info.stream);
         known.released_through = allowed;
         if (allowed >= found.emptied_through) continue;

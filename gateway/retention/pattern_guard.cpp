@@ -101,6 +101,11 @@ public:
         after_ = page.scanned;
     }
 
+    void abandon() noexcept {
+        for (const auto& [stream, head] : pending_)
+            *head = 0;
+    }
+
 private:
     journal_place place_;
     std::map<std::string_view, store::offset_t*> pending_;
@@ -109,8 +114,9 @@ private:
 };
 
 /// The searches advance together, so the number of round trips does not grow with their number.
+/// After an error, `searches` holds the unfinished ones.
 boost::asio::awaitable<void> run_searches(
-    store::backend& engine, std::vector<head_search> searches, store::deadline_t deadline
+    store::backend& engine, std::vector<head_search>& searches, store::deadline_t deadline
 ) {
     while (!searches.empty()) {
         if (std::chrono::steady_clock::now() >= deadline)
@@ -126,15 +132,13 @@ boost::asio::awaitable<void> run_searches(
     }
 }
 
-using streams_by_place = std::map<journal_place, std::vector<findings*>>;
-
-std::vector<head_search> plan_searches(const streams_by_place& streams) {
+std::vector<head_search> plan_searches(const offsets_by_place& offsets) {
     std::vector<head_search> searches;
-    for (const auto& [place, group] : streams)
+    for (const auto& [place, group] : offsets)
         for (const auto part : group | std::views::chunk(searched_streams_max)) {
             head_search& search = searches.emplace_back(place);
-            for (findings* found : part)
-                search.add(found->info.stream, found->pattern_handled_through);
+            for (const auto& [stream, offset] : part)
+                search.add(stream, *offset);
         }
     return searches;
 }
@@ -179,7 +183,7 @@ boost::asio::awaitable<void> find_pattern_consumers(
         names.push_back(found->info.stream);
     const slowest_consumers slowest = co_await find_slowest_consumers(engine, names, deadline);
 
-    streams_by_place searched;
+    offsets_by_place searched;
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -190,9 +194,10 @@ boost::asio::awaitable<void> find_pattern_consumers(
         found.pattern_consumer = consumer->saved;
         found.pattern_handled_through = processed.value_or(found.info.bounds.head);
         if (!processed && place < journal_place{slowest.journal.head})
-            searched[place].push_back(&found);
+            searched[place].push_back({found.info.stream, &found.pattern_handled_through});
     }
-    co_await run_searches(engine, plan_searches(searched), deadline);
+    auto searches = plan_searches(searched);
+    co_await run_searches(engine, searches, deadline);
     for (std::size_t i = 0; i < streams.size(); ++i) {
         findings& found = *streams[i];
         const auto& consumer = slowest.of_streams[i];
@@ -202,21 +207,16 @@ boost::asio::awaitable<void> find_pattern_consumers(
     }
 }
 
-boost::asio::awaitable<store::offset_t> head_at_entry(
-    store::backend& engine,
-    store::stream_info stream,
-    std::int64_t entry,
-    store::deadline_t deadline
-) {
-    std::vector<head_search> one;
-    one.emplace_back(journal_place{entry}).add(stream.stream, stream.bounds.head);
+boost::asio::awaitable<void>
+lower_to_past_heads(store::backend& engine, offsets_by_place offsets, store::deadline_t deadline) {
+    auto searches = plan_searches(offsets);
     try {
-        co_await run_searches(engine, std::move(one), deadline);
+        co_await run_searches(engine, searches, deadline);
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::busy) throw;
-        co_return 0;
+        for (head_search& search : searches)
+            search.abandon();
     }
-    co_return stream.bounds.head;
 }
 
 } // namespace streamld::retention

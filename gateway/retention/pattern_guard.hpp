@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace streamld::retention {
@@ -47,13 +48,16 @@ boost::asio::awaitable<void> find_pattern_consumers(
     search_cache* known = nullptr
 );
 
-/// Returns the head that the stream had at an entry of the present journal, or 0 if the search does
-/// not end in time. Throws store::error.
-boost::asio::awaitable<store::offset_t> head_at_entry(
-    store::backend& engine,
-    store::stream_info stream,
-    std::int64_t entry,
-    store::deadline_t deadline
-);
+struct stream_offset {
+    std::string_view stream;
+    store::offset_t* offset;
+};
+
+using offsets_by_place = std::map<journal_place, std::vector<stream_offset>>;
+
+/// Lowers each offset to the head that its stream had at a place of the present journal, or to 0 if
+/// the search for it does not end in time. Throws store::error.
+boost::asio::awaitable<void>
+lower_to_past_heads(store::backend& engine, offsets_by_place offsets, store::deadline_t deadline);
 
 } // namespace streamld::retention

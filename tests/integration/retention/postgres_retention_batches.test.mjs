@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { captureTools } from "../../support/capture.mjs";
 import { runToEnd, startGateway } from "../../support/gateway.mjs";
 import { fill } from "../../support/http.mjs";
 import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
@@ -13,9 +14,10 @@ import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support
 import { openRelay } from "../../support/postgres_relay.mjs";
 import { asGateway } from "../../support/postgres_schema.mjs";
 import { eventsFor, publishMany, streamNames } from "../../support/publish_many.mjs";
-import { consumePattern, saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
+import { afterRound, consumePattern, saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
 import { listedProblem } from "../../support/status.mjs";
 import { needsCommand } from "../../support/tools.mjs";
+import { openReader } from "../../support/transports.mjs";
 import { until, within } from "../../support/wait.mjs";
 
 async function openSession(t, url) {
@@ -82,6 +84,34 @@ describe("retention on Postgres", { concurrency: true }, () => {
 
     await trimmedInAll(db, (users * (rounds + 1)) / 2);
     assert.ok(relay.counts.trips < users, `${relay.counts.trips} round trips`);
+  });
+
+  test("the emptied tenants of a lagging pattern subscriber do not cost a search each", async (t) => {
+    const tenants = 200;
+    const server = await PostgresServer.create(t, { fsync: false, settings: { shared_preload_libraries: "pg_stat_statements" } });
+    const gateway = await startGateway(t, { store: server.url() });
+    const db = await openSession(t, server.url());
+    const { sql, capture } = captureTools(gateway);
+    await sql(
+      `CREATE TABLE notes AS SELECT i AS id, 't' || i AS tenant FROM generate_series(1, ${tenants}) AS i; ALTER TABLE notes ADD PRIMARY KEY (id)`,
+    );
+    await capture("notes", "--stream", "notes.{tenant}", "--columns", "id");
+    await sql("DELETE FROM notes WHERE id % 2 = 0");
+    await until(() => db.value(`SELECT sum(head) = ${1.5 * tenants} FROM streamld.stream_head`), "the first deletions");
+    const reader = await openReader(gateway, "SSE", { match: "notes.t*", conflate: "1h", from: "latest" });
+    t.after(reader.close);
+    for (let row = 0; row < tenants / 2; row += 1) await reader.next();
+    await sql("CREATE EXTENSION pg_stat_statements; SELECT pg_stat_statements_reset()");
+
+    await sql("DELETE FROM notes");
+
+    // The witness shows that the second deletions are old enough. The subscriber has not received them, so it holds those streams at 1.
+    await sql("INSERT INTO notes VALUES (0, 'witness'); DELETE FROM notes");
+    await trimmedInAll(db, 1.5 * tenants + 2);
+    await afterRound(gateway);
+    const searches = await db.value("SELECT sum(calls)::int FROM pg_stat_statements WHERE query ~ 'read_entries'");
+    assert.ok(searches > 0 && searches < tenants / 4, `${searches} searches`);
+    assert.equal(await db.value("SELECT count(*)::int FROM streamld.stream WHERE horizon = 1 AND name ~ '[13579]$'"), tenants / 2);
   });
 
   test("locked streams and a failing trigger do not hold back the rest of a batch", async (t) => {
