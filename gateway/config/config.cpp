@@ -238,11 +238,12 @@ void fit_caches(const given_values& given, config& to) {
 /// event and a copy of it, so the reads in progress get another quarter of a memory limit.
 void fit_reads(config& to) {
     constexpr std::uint64_t reads_min = 8;
+    const std::uint64_t reads_max = hub_limits().reads_max;
     const auto limit = memory_limit({});
     if (!limit) return;
     const std::uint64_t read_bytes = 2 * std::uint64_t{to.api.payload_bytes_max};
     to.hub.reads_max =
-        std::clamp<std::uint64_t>(*limit / 4 / to.shards / read_bytes, reads_min, to.hub.reads_max);
+        std::clamp<std::uint64_t>(*limit / 4 / to.shards / read_bytes, reads_min, reads_max);
 }
 
 config_result interpret(const source_result& given) {
@@ -329,6 +330,7 @@ config_change take_changes(const config& newer, config& in_force) {
         }
     }
     in_force.schema_files = newer.schema_files; // A file of the same name may hold another one.
+    fit_reads(in_force);
     return change;
 }
 

@@ -44,6 +44,8 @@ public:
 
     [[nodiscard]] const hub_limits& limits() const noexcept { return limits_; }
 
+    void set_reads_max(std::size_t count) noexcept { limits_.reads_max = count; }
+
     [[nodiscard]] turn& shard_turn() noexcept { return turn_; }
 
     [[nodiscard]] probes& shard_probes() noexcept { return probes_; }

@@ -81,6 +81,7 @@ void shard::accept_from(net::listener& door, const net::connection_context& cont
 
 void shard::take_settings(const config& changed) {
     services_.settings = changed.api;
+    services_.hub.set_reads_max(changed.hub.reads_max);
     connection_limits_ = changed.connections;
 }
 

@@ -9,6 +9,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { assertPeak, heldBytes, inContainer, limit, mebibyte, startWithLimit } from "../../support/container.mjs";
+import { operatorFile } from "../../support/credentials.mjs";
 import { assertProblem, at, call, publish, publishBatch } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { openRequest, overHttp } from "../../support/protocol.mjs";
@@ -96,15 +97,29 @@ describe("subscribers that stop reading", { skip: needsMount() }, () => {
   });
 });
 
-test("a crowd that reads a large row each stays within a small limit", { skip: needsMount() }, async (t) => {
+describe("a crowd that reads a large row each stays within a small limit", { skip: needsMount() }, () => {
   const [small, count, text] = [128 * mebibyte, 200, "x".repeat(900_000)];
-  const gateway = await startWithLimit(t, small);
-  for (let n = 0; n < count; n += 1) await publish(gateway, "table", { text }, { query: `?key=${n}/row` });
 
-  const rows = await Promise.all(
-    times(count, (n) => firstItem(gateway, "SSE", { stream: "table", from: "latest", keyPrefix: `${n}/`, signals: false })),
-  );
+  async function readRows(t, gateway) {
+    for (let n = 0; n < count; n += 1) await publish(gateway, "table", { text }, { query: `?key=${n}/row` });
 
-  for (const [n, { event }] of rows.entries()) assert.deepEqual([event.key, event.payload.text.length], [`${n}/row`, text.length]);
-  await assertPeak(t, gateway, small);
+    const rows = await Promise.all(
+      times(count, (n) => firstItem(gateway, "SSE", { stream: "table", from: "latest", keyPrefix: `${n}/`, signals: false })),
+    );
+
+    for (const [n, { event }] of rows.entries()) assert.deepEqual([event.key, event.payload.text.length], [`${n}/row`, text.length]);
+    await assertPeak(t, gateway, small);
+  }
+
+  test("with the default settings", async (t) => readRows(t, await startWithLimit(t, small)));
+
+  test("after a reload has raised --max-payload", async (t) => {
+    const settings = operatorFile("max-payload = 4KiB\n", t);
+    const gateway = await startWithLimit(t, small, "--config", settings);
+    writeFileSync(settings, "max-payload = 1MiB\n");
+    gateway.signal("SIGHUP");
+    await until(() => gateway.stderr.includes("settings reloaded"), "the reload");
+
+    await readRows(t, gateway);
+  });
 });
