@@ -7,6 +7,19 @@ BOOST_AUTO_TEST_SUITE(contract_journal)
 using namespace streamld::tests;
 using namespace streamld::tests::life;
 
+namespace {
+
+bool have_equal_entries(
+    const streamld::store::journal_page& a, const streamld::store::journal_page& b
+) {
+    const auto members = [](const streamld::store::journal_entry& e) {
+        return std::tie(e.position, e.kind, e.stream, e.epoch, e.after, e.through);
+    };
+    return std::ranges::equal(a.entries, b.entries, {}, members, members);
+}
+
+} // namespace
+
 CONTRACT_CASE(empty_journal_has_an_epoch_that_stays) {
     const auto page = journal_page(store);
     store.reopen();
@@ -129,13 +142,39 @@ CONTRACT_CASE(following_the_journal_returns_the_same_entries_as_reading_it) {
         store.loop.await(store.engine().read_journal({.wants_events = true}, in_time()));
 
     const auto page = journal_page(store);
-    const auto members = [](const streamld::store::journal_entry& e) {
-        return std::tie(e.position, e.kind, e.stream, e.epoch, e.after, e.through);
-    };
     BOOST_TEST(page.entries.size() == 3U);
-    BOOST_TEST(std::ranges::equal(tail.entries, page.entries, {}, members, members));
+    BOOST_TEST(have_equal_entries(tail, page));
     BOOST_TEST(tail.epoch == page.epoch);
     BOOST_TEST(tail.scanned == page.head);
+}
+
+CONTRACT_CASE(pages_that_are_read_together_equal_those_that_are_read_alone) {
+    using streamld::store::journal_request;
+    for (const char* name : {"a.1", "b", "a.2", "a.1", "b", "a.3"})
+        store.publish(name, "1");
+    store.close_stream("a.2");
+    delete_stream(store, "b");
+    const std::vector<journal_request> requests{
+        {},
+        {.prefix = "a.", .entries_max = 2},
+        {.after = 2, .prefix = "a.", .wanted_streams = {"a.1", "a.3"}},
+        {.prefix = "missing"},
+        {.entries_max = 0},
+        {.after = 4}};
+
+    const auto pages = store.loop.await(store.engine().read_journal_pages(requests, in_time()));
+
+    BOOST_TEST_REQUIRE(pages.size() == requests.size());
+    BOOST_TEST(pages[0].entries.size() == 6U);
+    for (std::size_t i = 0; i < pages.size(); ++i) {
+        BOOST_TEST_INFO_SCOPE("request " << i);
+        const auto alone = journal_page(store, requests[i]);
+        BOOST_TEST(have_equal_entries(pages[i], alone));
+        BOOST_TEST(pages[i].epoch == alone.epoch);
+        BOOST_TEST(pages[i].head == alone.head);
+        BOOST_TEST(pages[i].scanned == alone.scanned);
+    }
+    BOOST_TEST(store.loop.await(store.engine().read_journal_pages({}, in_time())).empty());
 }
 
 CONTRACT_CASE(transaction_is_entered_only_if_it_commits) {
