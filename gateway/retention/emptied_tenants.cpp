@@ -23,6 +23,11 @@ std::int64_t last_event_end(const store::stream_info& stream) {
     return (stream.last_event_at.value_or(0) + 1) * 1000;
 }
 
+/// `keep_latest` does not count, because a capture adds it to any rule of its prefix.
+bool keeps_all_events(const store::retention_rule& rule) {
+    return !trims_events(rule) && !rule.expire_after && !rule.expire_at;
+}
+
 } // namespace
 
 emptiness_scan::stop emptiness_scan::advance(
@@ -59,6 +64,7 @@ emptied_tenants::examine(std::span<surveyed_stream> streams, std::int64_t now) {
     std::vector<findings*> due;
     for (surveyed_stream& stream : streams) {
         findings& found = stream.found;
+        if (keeps_all_events(stream.by.rule)) continue;
         // The prefixes of captures do not overlap, so only the preceding one can match.
         const auto next = noticed_at_.upper_bound(found.info.stream);
         if (found.tombstone == store::offset_max || next == noticed_at_.begin()) continue;

@@ -107,6 +107,20 @@ describe("a tenant's stream", { concurrency: true }, () => {
     for (const stream of ["relay.a", "single", "relaz.a"]) assert.match(await history(gateway, stream), /diary.*"deleted":true/s, stream);
   });
 
+  for (const [table, rule] of Object.entries({ unlimited: {}, closing: { closeAfter: 86400 } }))
+    test(`keeps its history under a rule that keeps all events, also after the capture is repeated: ${table}`, async () => {
+      const { sql, capture } = await notes(gateway, table);
+      const { afterDelay } = await notes(gateway, `beside_${table}`);
+      await setRule(gateway, `${table}.*`, rule);
+      await (lastCapture = lastCapture.then(() => capture(table)));
+
+      await sql(`DELETE FROM ${table}`);
+
+      await shows(gateway, `${table}.a`, '"deleted":true');
+      await afterDelay();
+      assert.match(await history(gateway, `${table}.a`), /diary/);
+    });
+
   test("keeps the tombstones for a table that returns", async () => {
     const { sql } = await notes(gateway, "returned");
 
