@@ -43,6 +43,33 @@ test("a chain of mirrors recovers, and only readers of streams that lost events 
   }
 });
 
+test("a worker saves offsets with the previous epoch only while the copy continues that history", async (t) => {
+  const origin = await startGateway(t, { engine: "sqlite" });
+  for (const stream of ["intact", "shortened"]) await fill(origin, stream, 2);
+  const restore = await backUp(origin);
+  await fill(origin, "shortened", 1);
+  const edge = await startMirror(t, origin);
+  await level(edge, origin);
+  const [intact, shortened] = [await streamInfo(edge, "intact"), await streamInfo(edge, "shortened")];
+  const save = (gateway, stream, offset, { epoch }) =>
+    call(gateway, "PUT", at(stream, "/consumers/worker"), { body: JSON.stringify({ offset, epoch }) });
+
+  await restore();
+  for (const stream of ["intact", "shortened"]) await fill(origin, stream, 2);
+  await level(edge, origin);
+
+  assert.notEqual((await streamInfo(edge, "intact")).epoch, intact.epoch);
+  for (const offset of [2, 3]) assert.deepEqual((await save(edge, "intact", offset, intact)).json, { offset, advanced: true });
+  assert.equal((await save(edge, "intact", 4, shortened)).json.reason, "epoch");
+  assert.equal((await save(edge, "shortened", 3, shortened)).json.reason, "epoch");
+  assert.equal((await save(origin, "intact", 2, intact)).json.reason, "epoch");
+
+  await edge.stop();
+  const promoted = await startGateway(t, { store: edge.store });
+  await publish(promoted, "intact", 5);
+  assert.equal((await save(promoted, "intact", 5, intact)).json.reason, "epoch");
+});
+
 test("a mirror that was stopped meanwhile finds every kind of difference", async (t) => {
   const origin = await startGateway(t, { engine: "sqlite" });
   for (const stream of ["overtaken", "reopened", "undeleted", "closed", "trimmed"]) await fill(origin, stream, 3);
