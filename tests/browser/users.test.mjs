@@ -192,12 +192,22 @@ describe("the dashboard's user", () => {
     assert.notEqual(await userOf({ streamld: grantOf("ann"), sub: "bob" }), user);
   });
 
+  test("is checked without a query of all streams", async (t) => {
+    const gateway = await startGateway(t);
+    const page = await open(t, `${gateway.base}/#/streams`);
+
+    for (let polls = 0; polls < 2; polls += 1) {
+      const response = await page.waitForResponse("**/streamld/status*");
+      assert.deepEqual([new URL(response.url()).search, response.status()], ["?quick=true", 200]);
+    }
+  });
+
   test("needs no login if a proxy blocks only the status", async (t) => {
     const gateway = await startGateway(t);
     const page = await open(t, `${gateway.base}/#/streams`);
-    await page.route("**/streamld/status", (route) => route.fulfill({ status: 403, body: "Forbidden" }));
+    await page.route("**/streamld/status*", (route) => route.fulfill({ status: 403, body: "Forbidden" }));
 
-    for (let polls = 0; polls < 3; polls += 1) await page.waitForResponse("**/streamld/status");
+    for (let polls = 0; polls < 3; polls += 1) await page.waitForResponse("**/streamld/status*");
 
     await says(page, "Connected");
   });

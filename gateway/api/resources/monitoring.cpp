@@ -140,7 +140,8 @@ std::string user_fingerprint(const auth::grant& allowed) {
 }
 
 answer_t get_status(exchange& request) {
-    const auto status = co_await check_status(request.shared, request.rights);
+    const bool is_quick = request.query.flag("quick");
+    const auto status = co_await check_status(request.shared, request.rights, is_quick);
     auto response = json_answer(200);
     json_object body(response.body);
     body.text("version", STREAMLD_VERSION)
@@ -267,7 +268,7 @@ route_list monitoring_routes() {
         route("GET", "/healthz", right::public_, tell_health),
         route("GET", "/readyz", right::public_, tell_readiness),
         route("GET", "/metrics", right::monitor, tell_metrics),
-        route("GET", "/streamld/status", right::monitor, get_status),
+        route("GET", "/streamld/status", right::monitor, get_status).with_query({"quick"}),
         route("GET", "/overview", right::monitor, get_overview),
     };
 }

@@ -341,14 +341,15 @@ std::string problem_metrics(shared_services& shared, const access& rights) {
     return out.take();
 }
 
-boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights) {
+boost::asio::awaitable<gateway_status>
+check_status(shared_services& shared, const access& rights, bool is_quick) {
     status_problems found = known_problems(shared, rights);
     const auto is_failing = [&] {
         return !found.empty() && found.front().type.name == "store-unavailable";
     };
     bool has_probed = false;
     try {
-        if (!is_failing()) {
+        if (!is_quick && !is_failing()) {
             const auto deadline = std::chrono::steady_clock::now() + status_store_timeout;
             co_await shared.engine.probe(deadline);
             has_probed = true;

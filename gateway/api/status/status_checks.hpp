@@ -36,8 +36,10 @@ struct gateway_status {
     bool has_more_problems = false;
 };
 
-/// A failure of the store is part of the result, and is not thrown.
-boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights);
+/// A failure of the store is part of the result, and is not thrown. A quick check does not query
+/// the store.
+boost::asio::awaitable<gateway_status>
+check_status(shared_services& shared, const access& rights, bool is_quick);
 
 /// Counts the problems as Prometheus text, and names the consumers that hold back retention. It
 /// does not use the store.

@@ -86,6 +86,9 @@ test("a token sees only the problems of its own streams and consumers", async (t
   assert.doesNotMatch(metrics.text, /secret/);
   assert.match(metrics.text, /^streamld_captures_stale 1$/m);
   assertWantsMoreRights(await get(gateway, "/streamld/status", "publisher"));
+  const quick = (await get(gateway, "/streamld/status?quick=true", "tester")).json;
+  assert.deepEqual(quick.problems.map(({ type }) => type).sort(), ["capture-stale", "schema-unusable"]);
+  assert.deepEqual((await get(gateway, "/streamld/status?quick=true", "user")).json, { ...json, problems: [] });
 });
 
 test("the list has at most 100 problems", async (t) => {

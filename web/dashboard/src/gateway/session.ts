@@ -16,8 +16,8 @@ import {
 } from "./rest.js";
 import { isSignedOut, markSignOut, removeToken, storeToken, tokenKey } from "./token_storage.js";
 
-/** It responds even if the store is down. */
-const statusPath = "./streamld/status";
+/** It does not query the store, so a tab that stays open causes no load there. */
+export const statusPath = "./streamld/status?quick=true";
 
 type TabMessage = {
   readonly wantsToken?: true;

@@ -3,6 +3,7 @@
 import { repeat } from "../dom/schedule.js";
 import type { LaggingConsumer } from "../gateway/commands.js";
 import { readJson } from "../gateway/rest.js";
+import { statusPath } from "../gateway/session.js";
 import { refreshPause } from "../gateway/stream_info.js";
 import { type Problem, problemList } from "../overview/problem_list.js";
 
@@ -17,7 +18,7 @@ export function currentHolds(
     type === "retention-held" &&
     (held === stream || (!!match && isGuarded() && covers(match, stream)));
   const refresh = async () => {
-    const status = await readJson<{ problems: Problem[] }>("./streamld/status", signal);
+    const status = await readJson<{ problems: Problem[] }>(statusPath, signal);
     list.show(status.problems.filter(concernsStream));
   };
   void repeat(refresh, refreshPause, signal);
