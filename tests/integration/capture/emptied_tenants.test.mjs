@@ -112,7 +112,8 @@ describe("a tenant's stream", { concurrency: true }, () => {
       const { sql, capture } = await notes(gateway, table);
       const { afterDelay } = await notes(gateway, `beside_${table}`);
       await setRule(gateway, `${table}.*`, rule);
-      await (lastCapture = lastCapture.then(() => capture(table)));
+      lastCapture = lastCapture.then(() => capture(table));
+      await lastCapture;
 
       await sql(`DELETE FROM ${table}`);
 
