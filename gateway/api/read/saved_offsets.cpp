@@ -23,7 +23,8 @@ boost::asio::awaitable<std::string> adopted_epoch(
     if (!shard.hub.limits().mirrored.has(stream)) co_return std::string();
     const std::vector<std::string> names{
         store::mirrored_attribute, store::previous_epoch_attribute};
-    const auto copy = co_await shard.shared.engine.describe(stream, names, deadline);
+    const auto copy =
+        co_await shard.writer_reads.run(deadline, &store::log_reader::describe, stream, names);
     const bool is_adopted =
         copy.attributes.size() == names.size() &&
         store::is_shared_history(copy.attributes.at(store::previous_epoch_attribute), previous, 0);
