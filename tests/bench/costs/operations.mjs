@@ -121,13 +121,15 @@ const live = (transport, requestFor) => async (gateway, startCounting) => {
   for (const reader of readers) reader.close();
 };
 
+/** More than 32 readers are woken in time slices. Each slice shares one read, so their count would depend on the machine's speed. */
 async function waitingPolls(gateway, startCounting) {
+  const readers = 32;
   const stream = newStream();
   await publish(gateway, stream, 0);
-  const polls = together(crowd, () => read("long-poll", { stream, after: 1 }, 1))(gateway);
+  const polls = together(readers, () => read("long-poll", { stream, after: 1 }, 1))(gateway);
   await Promise.all([
     polls,
-    subscribed(gateway, crowd)
+    subscribed(gateway, readers)
       .then(startCounting)
       .then(() => publish(gateway, stream, 1)),
   ]);
