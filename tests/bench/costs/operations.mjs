@@ -121,7 +121,7 @@ const live = (transport, requestFor) => async (gateway, startCounting) => {
   for (const reader of readers) reader.close();
 };
 
-/** More than 32 readers are woken in time slices. Each slice shares one read, so their count would depend on the machine's speed. */
+/** The gateway wakes over 32 readers in time slices, with one read for each slice. The number of reads would then depend on the CPU. */
 async function waitingPolls(gateway, startCounting) {
   const readers = 32;
   const stream = newStream();
